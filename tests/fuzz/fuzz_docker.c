@@ -11,9 +11,10 @@
 #include "../../plugins/containerizer/docker/images/pull_stream.h"
 #include "../../plugins/containerizer/docker/output/demux.h"
 #include "../../plugins/containerizer/docker/output/log_files.h"
-#include "../../plugins/containerizer/docker/settings/params.h"
+#include "../../plugins/containerizer/docker/settings/spec.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "containers/docker/params.h"
 #include "containers/images/codec_credentials.h"
 
 struct bytes {
@@ -110,13 +111,16 @@ static void feed_params(char *text)
         char *key = strsep(&value, "=");
         mu_pairs_add(&pairs, key, value);
     }
+    struct dkr_description d = {0};
     struct dkr_params_target target = {
-        .fields = &fields, .network = "n", .api_version = 141};
-    if (dkr_params_apply(&pairs, &target, NULL) == 0 &&
-        dkr_encode_create(&fields, &json, NULL) == 0) {
-        free(json);
+        .description = &d, .network = "n", .api_version = 141};
+    if (dkr_params_apply(&pairs, &target, NULL) == 0) {
+        dkr_spec_encode(&d, NULL, target.api_version, &fields);
+        if (dkr_encode_create(&fields, &json, NULL) == 0) {
+            free(json);
+        }
     }
-    mu_strings_release(&target.ignored);
+    dkr_description_release(&d);
     dkr_fields_release(&fields);
     mu_pairs_release(&pairs);
 }

@@ -28,7 +28,8 @@ KIT_HEADERS = PLAIN_HEADERS | {f"lib/base/{name}.h" for name in "check hash heap
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
 # These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
 # and a view. older/words.h, rollback/protection.h and applying/manual.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
-PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
+PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/engine_only.h",
+                     "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
                      "lib/services/traffic/role_check.h", "lib/apps/engine_network.h", "lib/apps/port_check.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
@@ -247,7 +248,7 @@ TEXT_RULES = [
 ]
 # Docker's `mount` parameter and the labels of relative paths have one writer and one decoder.
 MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)|MUSTER_COMPOSE_PATH_|\b(PLUG|CMP)_LABEL_PATH\b')
-MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "plugins/containerizer/docker/", "tests/")
+MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
 MAX_FUNCTION_LINES = 80

@@ -10,14 +10,8 @@ dkr_pure_sources = files(
     'images/pulled.c',
     'output/demux.c',
     'self_test/findings.c',
-    'settings/fields.c',
     'settings/hooks.c',
-    'settings/params.c',
-    'settings/params_mount.c',
-    'settings/params_special.c',
     'settings/spec.c',
-    'settings/values.c',
-    'settings/variables.c',
 )
 dkr_codec_sources = files(
     'engine/codec_answers.c',

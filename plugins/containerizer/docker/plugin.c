@@ -24,6 +24,7 @@
 #include "containers/codec_dns.h"
 #include "containers/codec_rlimits.h"
 #include "containers/containerizer_flags.h"
+#include "containers/docker/text.h"
 #include "containers/images/credentials.h"
 #include "containers/images/facts.h"
 #include "engine/engine.h"
@@ -38,7 +39,6 @@
 #include "kit/jobs.h"
 #include "self_test/run.h"
 #include "signals/stop.h"
-#include "text.h"
 
 static const struct mu_flag flags[] = {
     {.name = "docker_socket",

@@ -8,7 +8,7 @@
 #include "base/alloc.h"
 
 const struct dkr_spec_options docker_options = {
-    .sandbox_directory = "/mnt/mesos/sandbox", .enable_cfs = false, .api_version = 141};
+    .common = {.sandbox_directory = "/mnt/mesos/sandbox", .api_version = 141}};
 
 void docker_task_open(struct docker_task *t)
 {

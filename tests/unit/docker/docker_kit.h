@@ -13,9 +13,9 @@
 
 #include <muster/kind/containerizer.h>
 
+#include "containers/docker/fields.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
-#include "settings/fields.h"
 #include "settings/spec.h"
 
 /* A task with 0.3 cpus, 200 MB, image libmesos/ubuntu, network BRIDGE and the shell

@@ -5,9 +5,10 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "containers/docker/engine_only.h"
+#include "containers/docker/params.h"
 #include "containers/docker_options.h"
 #include "settings/hooks.h"
-#include "settings/params.h"
 
 #define NET "mynet"
 
@@ -19,16 +20,18 @@ struct param_case {
 static char *apply(const struct mu_pairs *params, const char *network, unsigned api)
 {
     struct dkr_fields fields = {0};
+    struct dkr_description d = {0};
     struct dkr_params_target target = {
-        .fields = &fields, .network = network, .api_version = api};
+        .description = &d, .network = network, .api_version = api};
     struct mu_error err;
     char *text = NULL;
     if (dkr_params_apply(params, &target, &err) < 0) {
         text = mu_xasprintf("error: %s", err.text);
     } else {
+        dkr_spec_encode(&d, NULL, api, &fields);
         text = docker_fields_json(&fields);
     }
-    mu_strings_release(&target.ignored);
+    dkr_description_release(&d);
     dkr_fields_release(&fields);
     return text;
 }
@@ -387,20 +390,20 @@ static void repeated_options_append_or_the_last_one_wins(void **state)
 static void options_without_effect_are_listed_as_ignored(void **state)
 {
     struct mu_pairs params = {0};
-    struct dkr_fields fields = {0};
+    struct dkr_description d = {0};
     struct dkr_params_target target = {
-        .fields = &fields, .network = "bridge", .api_version = 141};
+        .description = &d, .network = "bridge", .api_version = 141};
     (void)state;
     mu_pairs_add(&params, "rm", "true");
     mu_pairs_add(&params, "d", "true");
     mu_pairs_add(&params, "name", "web");
     assert_int_equal(dkr_params_apply(&params, &target, NULL), 0);
-    assert_int_equal(target.ignored.count, 3);
-    assert_string_equal(target.ignored.v[0], "rm");
-    assert_string_equal(target.ignored.v[1], "detach");
-    assert_string_equal(target.ignored.v[2], "name");
-    assert_int_equal(fields.count, 0);
-    mu_strings_release(&target.ignored);
+    assert_int_equal(d.ignored.count, 3);
+    assert_string_equal(d.ignored.v[0], "rm");
+    assert_string_equal(d.ignored.v[1], "detach");
+    assert_string_equal(d.ignored.v[2], "name");
+    assert_int_equal(d.engine_fields.count, 0);
+    dkr_description_release(&d);
     mu_pairs_release(&params);
 }
 
@@ -411,24 +414,23 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
     for (size_t i = 0; dkr_params_names(i) != NULL; i++) {
         mu_auto_free char *names = mu_xstrdup(dkr_params_names(i));
         for (char *rest = names, *name; (name = strsep(&rest, " ")) != NULL;) {
-            struct dkr_fields fields = {0};
+            struct dkr_description d = {0};
             struct dkr_params_target target = {
-                .fields = &fields, .network = NET, .api_version = 141};
+                .description = &d, .network = NET, .api_version = 141};
             struct mu_pairs params = {0};
             struct mu_error err;
             mu_pairs_add(&params, name, "1");
             bool is_refused = dkr_params_apply(&params, &target, &err) < 0 &&
                               strstr(err.text, "not allowed: ") != NULL;
-            bool is_ignored = target.ignored.count > 0;
+            bool is_ignored = d.ignored.count > 0;
             if (plug_option_is_in(PLUG_OPTIONS_IGNORED, name) != is_ignored ||
                 plug_option_is_in(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_OWN, name) !=
                     (!is_ignored && !is_refused)) {
                 fail_msg("containers/docker_options.h is wrong about '%s'", name);
             }
             listed_bytes += is_refused ? 0 : strlen(name) + 1;
-            mu_strings_release(&target.ignored);
+            dkr_description_release(&d);
             mu_pairs_release(&params);
-            dkr_fields_release(&fields);
         }
     }
     /* The lists have no other names. */
@@ -461,9 +463,70 @@ static void each_hook_gets_only_its_own_parameters(void **state)
     mu_pairs_release(&params);
 }
 
+static void settings_that_need_an_engine_are_named_without_secrets(void **state)
+{
+    static const struct {
+        const char *key, *value, *setting; /* "": it needs no engine */
+    } cases[] = {
+        {"label", "a=b", ""},
+        {"privileged", "true", ""},
+        {"log-driver", "json-file", ""},
+        {"log-driver", "journald", "the parameter 'log-driver=journald'"},
+        {"log-opt", "max-size=10m", ""},
+        {"log-opt", "splunk-token=secret", "the parameter 'log-opt=splunk-token'"},
+        {"hook-env", "A=secret", "the parameter 'hook-env'"},
+        {"--pid", "host", ""},
+        {"--pid", "container:a", "the parameter 'pid=container:a'"},
+        {"net", "none", ""},
+        {"net", "weave", "the parameter 'net=weave'"},
+        {"v", "/srv:/data:ro,z", ""},
+        {"v", "/srv:/data:rshared", "the parameter 'v=/srv:/data:rshared'"},
+        {"v", "cache:/cache", "the parameter 'v=cache:/cache'"},
+        {"v", "/run/docker.sock:/a", "the mount of '/run/docker.sock'"},
+        {"v", "/var/lib/docker/containers:/a",
+         "the mount of '/var/lib/docker/containers'"},
+        {"v", "/var/lib/docker-data:/a", ""},
+        {"tmpfs", "/run:exec,size=1m,mode=755", ""},
+        {"tmpfs", "/run:bind", "the parameter 'tmpfs=/run:bind'"},
+        {"tmpfs", "/run:ro rw", "the parameter 'tmpfs=/run:ro'"},
+        {"mount", "type=volume,target=/a", ""},
+        {"mount", "target=/a,source=nas,\"volume-opt=o=password=secret\"",
+         "the parameter 'mount=target=/a,source=nas'"},
+        {"security-opt", "no-new-privileges:true", ""},
+        {"security-opt", "apparmor=mine", "the parameter 'security-opt=apparmor'"},
+        {"no-such", "1", ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct mu_container_info c = {0};
+        MU_AUTO_BUF(setting, 1024);
+        mu_pairs_add(&c.parameters, cases[i].key, cases[i].value);
+        assert_int_equal(plug_needs_engine(&c, &setting), cases[i].setting[0] != '\0');
+        assert_string_equal(mu_buf_str(&setting), cases[i].setting);
+        mu_pairs_release(&c.parameters);
+    }
+}
+
+static void a_network_of_docker_and_its_socket_need_an_engine(void **state)
+{
+    char own[] = "muster", other[] = "weave";
+    struct mu_container_info c = {.network = MU_NETWORK_USER, .network_name = own};
+    (void)state;
+    assert_false(plug_needs_engine(&c, NULL));
+    c.network_name = other;
+    assert_true(plug_needs_engine(&c, NULL));
+    c.network = MU_NETWORK_BRIDGE;
+    assert_false(plug_needs_engine(&c, NULL));
+    mu_volumes_add(&c.volumes, "/a", "/var/run/docker.sock", true);
+    assert_true(plug_needs_engine(&c, NULL));
+    mu_volumes_release(&c.volumes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(settings_that_need_an_engine_are_named_without_secrets),
+        cmocka_unit_test(a_network_of_docker_and_its_socket_need_an_engine),
         cmocka_unit_test(each_hook_gets_only_its_own_parameters),
         cmocka_unit_test(simple_options_set_their_field),
         cmocka_unit_test(options_for_limits_and_privileges_set_their_field),

@@ -174,7 +174,7 @@ static void tiny_resources_are_raised_to_the_minimum_limits(void **state)
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
     struct mu_error err;
-    cfs.enable_cfs = true;
+    cfs.common.enable_cfs = true;
     mu_resources_release(&t->task->resources);
     assert_int_equal(
         mu_resources_parse("cpus:0.001;mem:1", "*", &t->task->resources, &err), 0);
@@ -193,7 +193,7 @@ static void the_cpus_parameter_replaces_the_cpu_quota(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
-    cfs.enable_cfs = true;
+    cfs.common.enable_cfs = true;
     mu_pairs_add(&t->task->container.parameters, "cpus", "2");
     mu_auto_free char *body = docker_task_body(t, &cfs);
     mu_auto_free char *quota = docker_json_member(body, "HostConfig.CpuQuota");
@@ -260,7 +260,7 @@ static void the_default_dns_is_for_own_networks_without_dns_parameters(void **st
                  {"network", "host", NULL}};
     struct docker_task *t = *state;
     struct dkr_spec_options options = docker_options;
-    options.dns =
+    options.common.dns =
         "{\"docker\":[{\"network_mode\":\"BRIDGE\",\"dns\":{\"nameservers\":[\"10.0.0."
         "1\"]}},"
         "{\"network_mode\":\"USER\",\"dns\":{\"nameservers\":[\"10.0.0.2\"]}}]}";
@@ -294,9 +294,10 @@ static void the_name_server_of_a_task_yields_to_parameters_and_the_flag(void **s
     mu_strings_add(&dns.nameservers, "10.0.0.9");
     mu_strings_add(&dns.search, "ours");
     struct dkr_spec_options options = docker_options;
-    options.task_dns = &dns;
-    options.dns = "{\"docker\":[{\"network_mode\":\"USER\",\"dns\":{\"nameservers\":["
-                  "\"10.0.0.2\"]}}]}";
+    options.common.task_dns = &dns;
+    options.common.dns =
+        "{\"docker\":[{\"network_mode\":\"USER\",\"dns\":{\"nameservers\":["
+        "\"10.0.0.2\"]}}]}";
     t->task->container.network = MU_NETWORK_BRIDGE;
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         mu_pairs_release(&t->task->container.parameters);
@@ -366,7 +367,7 @@ static void an_old_engine_gets_the_sandbox_as_a_bind(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options old = docker_options;
-    old.api_version = 124;
+    old.common.api_version = 124;
     mu_auto_free char *body = docker_task_body(t, &old);
     mu_auto_free char *binds = docker_json_member(body, "HostConfig.Binds");
     assert_string_equal(binds, "[\"/sandboxes/one:/mnt/mesos/sandbox:rw\"]");
@@ -403,7 +404,7 @@ static void the_tty_parameter_sets_has_tty(void **state)
     struct mu_error err;
     mu_pairs_add(&t->task->container.parameters, "tty", "true");
     assert_int_equal(dkr_spec_build(&t->spec, &docker_options, &spec, &err), 0);
-    assert_true(spec.has_tty);
+    assert_true(spec.description.has_tty.is_on);
     dkr_spec_release(&spec);
 }
 

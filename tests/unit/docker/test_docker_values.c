@@ -1,8 +1,8 @@
 /* Value syntax of the docker command line. */
 #include "docker_kit.h"
 
+#include "containers/docker/values.h"
 #include "containers/stop_plan.h"
-#include "settings/values.h"
 
 static void integers_are_read_whole_or_refused(void **state)
 {

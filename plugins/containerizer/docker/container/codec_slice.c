@@ -3,10 +3,10 @@
 
 #include <jansson.h>
 
+#include "containers/docker/text.h"
 #include "images/dirs.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
-#include "text.h"
 
 /* An idle engine can restart with another driver without the agent noticing. */
 enum { DRIVER_KNOWN_MS = 2000 };

@@ -6,9 +6,9 @@
 
 #include <jansson.h>
 
+#include "containers/docker/text.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
-#include "text.h"
 
 enum { ENGINE_ID_LEN = 64 };
 

@@ -5,13 +5,13 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "containers/docker/text.h"
 #include "containers/images/pins.h"
 #include "containers/may_finish.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "settings/hooks.h"
 #include "settings/spec.h"
-#include "text.h"
 
 struct dkr_container *dkr_container_create(struct dkr_instance *in,
                                            const struct mu_container_spec *spec,

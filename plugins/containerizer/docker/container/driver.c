@@ -10,6 +10,8 @@
 #include "codec_slice.h"
 #include "codec_submounts.h"
 #include "container.h"
+#include "containers/docker/text.h"
+#include "containers/docker/variables.h"
 #include "containers/images/credentials.h"
 #include "containers/oom.h"
 #include "containers/task_dns.h"
@@ -35,9 +37,7 @@
 #include "private.h"
 #include "settings/hooks.h"
 #include "settings/spec.h"
-#include "settings/variables.h"
 #include "signals/pid_signal.h"
-#include "text.h"
 
 enum { NETWORK_TIMEOUT_MS = 30000 };
 
@@ -402,39 +402,23 @@ static void run(struct dkr_container *c, const struct dkr_event *ev)
 
 /* ---- calls of the agent ---- */
 
-/* A Compose service that mounts /mnt must find nothing of Muster there. */
-static const char *sandbox_directory_for(const struct dkr_instance *in,
-                                         const struct mu_task_info *task)
-{
-    const char *mark = mu_pairs_get(&task->labels, "MUSTER_PORT_VARIABLES");
-    bool is_service = mark != NULL && strcmp(mark, "false") == 0;
-    for (size_t i = 0; is_service && i < task->container.volumes.count; i++) {
-        const char *path = task->container.volumes.v[i].container_path;
-        size_t len = path != NULL ? strlen(path) : 0;
-        if (len > 1 && strncmp(in->sandbox_directory, path, len) == 0 &&
-            in->sandbox_directory[len] == '/') {
-            return "/.muster-sandbox";
-        }
-    }
-    return in->sandbox_directory;
-}
-
 static struct dkr_spec_options spec_options(const struct dkr_instance *in,
                                             const struct mu_task_info *task)
 {
     const char *partner = NULL;
     /* Only a launch needs the partner, and reports that it is missing. */
     bool has_partner = dkr_partner_find(in, task, &partner, NULL) == 0;
-    return (struct dkr_spec_options){.sandbox_directory = sandbox_directory_for(in, task),
-                                     .dns = in->dns,
-                                     .pins_parts = in->guards_host,
-                                     .partner = has_partner ? partner : NULL,
-                                     .enable_cfs = in->enable_cfs,
-                                     .limits_swap = in->limits_swap,
-                                     .rlimits = in->rlimits,
-                                     .host_memory_bytes = plug_host_memory_bytes(),
-                                     .has_own_prefix = in->has_own_prefix,
-                                     .api_version = dkr_engine_api_version(in->engine)};
+    return (struct dkr_spec_options){
+        .common = {.sandbox_directory = in->sandbox_directory,
+                   .dns = in->dns,
+                   .enable_cfs = in->enable_cfs,
+                   .limits_swap = in->limits_swap,
+                   .rlimits = in->rlimits,
+                   .host_memory_bytes = plug_host_memory_bytes(),
+                   .api_version = dkr_engine_api_version(in->engine)},
+        .pins_parts = in->guards_host,
+        .partner = has_partner ? partner : NULL,
+        .has_own_prefix = in->has_own_prefix};
 }
 
 /* On success the caller releases *out and frees *out_body. */
@@ -448,15 +432,15 @@ static int build(const struct dkr_instance *in,
 {
     const struct mu_task_info *task = spec->task;
     struct dkr_spec_options options = spec_options(in, task);
-    options.host_name = host_name;
+    options.common.host_name = host_name;
     struct plug_dns dns = {0};
     if (task->name_server != NULL) {
         plug_task_dns(task->name_server, task->search_domains, &dns);
-        options.task_dns = &dns;
+        options.common.task_dns = &dns;
     }
     if (is_private) {
-        options.network = DKR_PRIVATE_NETWORK;
-        options.dns = NULL; /* no other server knows the names of this network */
+        options.common.private_network = DKR_PRIVATE_NETWORK;
+        options.common.dns = NULL; /* no other server knows the names of this network */
     }
     int rc = dkr_spec_build(spec, &options, out, err);
     plug_dns_release(&dns);
@@ -506,7 +490,7 @@ static void build_nameless(struct dkr_container *c,
         return;
     }
     struct dkr_spec_options options = spec_options(c->in, spec->task);
-    options.host_name = c->host_name.s;
+    options.common.host_name = c->host_name.s;
     struct dkr_spec built = {0};
     if (dkr_spec_build(spec, &options, &built, NULL) == 0 &&
         dkr_encode_create(&built.fields, &c->nameless_body, NULL) == 0) {
@@ -549,18 +533,20 @@ int dkr_container_launch(struct dkr_instance *in,
         (rc = build(in, spec, false, host_name.s, &built, &body, err)) < 0) {
         return rc;
     }
-    for (size_t i = 0; i < built.ignored.count; i++) {
+    for (size_t i = 0; i < built.description.ignored.count; i++) {
         in->host->log(in->host, MU_WARN, "docker parameter has no effect here",
-                      "container=%s parameter=%s", spec->id.s, built.ignored.v[i]);
+                      "container=%s parameter=%s", spec->id.s,
+                      built.description.ignored.v[i]);
     }
-    struct dkr_container *c = dkr_container_create(in, spec, built.has_tty, false);
+    struct dkr_container *c =
+        dkr_container_create(in, spec, built.description.has_tty.is_on, false);
     c->handle = run;
-    c->image = plug_strdup(built.image);
+    c->image = plug_strdup(built.description.image);
     c->host_name = host_name;
     c->create_body = body;
-    const struct dkr_field *user = dkr_fields_find(&built.fields, "User");
-    if (user != NULL && user->text[0] != '\0') {
-        c->user_parameter = plug_strdup(user->text);
+    const char *user = built.description.user;
+    if (user != NULL && user[0] != '\0') {
+        c->user_parameter = plug_strdup(user);
     }
     c->bounded_body = encode_bounded(in, &built);
     build_nameless(c, spec,
@@ -583,11 +569,11 @@ void dkr_container_recover(struct dkr_instance *in,
      * The container was launched from this spec, so building should succeed. If it fails
      * anyway, assume that there is no terminal. */
     bool is_built = dkr_spec_build(&known->spec, &options, &built, NULL) == 0;
-    struct dkr_container *c =
-        dkr_container_create(in, &known->spec, is_built && built.has_tty, true);
+    struct dkr_container *c = dkr_container_create(
+        in, &known->spec, is_built && built.description.has_tty.is_on, true);
     c->handle = run;
     if (is_built) {
-        c->image = plug_strdup(built.image);
+        c->image = plug_strdup(built.description.image);
         dkr_spec_release(&built);
     }
     c->known_launched = known->launched;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/docker/text.h"
 #include "containers/oom.h"
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
@@ -14,7 +15,6 @@
 #include "naming.h"
 #include "parts.h"
 #include "private.h"
-#include "text.h"
 
 enum {
     CREATE_TIMEOUT_MS = 60000,

@@ -13,9 +13,9 @@
 #include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
 #include "container.h"
 #include "containers/compose_labels.h"
+#include "containers/docker/text.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
-#include "text.h"
 
 /* The hash that the value replaces follows, because services can share a volume. */
 #define NAME_ATTRIBUTE "user.muster.hostname."

@@ -2,9 +2,9 @@
 
 #include "apps/app_of_task.h"
 #include "containers/compose_labels.h"
+#include "containers/docker/text.h"
 #include "containers/partners.h"
 #include "kit/alloc.h"
-#include "text.h"
 
 enum { RENAME_TIMEOUT_MS = 30000, SHORT_ID_DIGITS = 12 };
 

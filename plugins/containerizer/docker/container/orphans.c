@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "container.h"
+#include "containers/docker/text.h"
 #include "driver.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
@@ -11,7 +12,6 @@
 #include "kit/alloc.h"
 #include "parts.h"
 #include "settings/spec.h"
-#include "text.h"
 
 enum {
     /* The delay before the second sweep. By then the engine has finished the calls that

@@ -8,6 +8,7 @@
 #include "apps/app_of_task.h"
 #include "base/parse.h"
 #include "codec_submounts.h"
+#include "containers/docker/describe.h"
 #include "containers/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
@@ -190,9 +191,9 @@ static void find_and_give(void *arg)
     struct dkr_owner *o = arg;
     write_warnings(o);
     const char *named = o->task->command.user;
-    int is_ignored = may_be_of_task(o) ? plug_user_is_host_name(named, &o->err) : 1;
-    o->is_of_task = is_ignored == 0;
-    o->code = is_ignored < 0 ? is_ignored : 0;
+    int is_of_task = dkr_describe_user(o->task, o->parameter, &o->err);
+    o->is_of_task = is_of_task > 0;
+    o->code = is_of_task < 0 ? is_of_task : 0;
     if (o->code == 0 && (o->is_of_task || needs_handover(o))) {
         o->code =
             plug_user_find_in_image(o->is_of_task ? named : NULL, engine_user(o),

@@ -1,9 +1,8 @@
 /* Finds the user of a container before the container is created, and gives the task's
  * directories to that user (containers/handover.h). Loop thread.
  *
- * The parameter `user` decides first, then the task's user, then the image. But if the
- * task's user is a name of this host, it has no effect, as in Mesos. Definitions rely on
- * that: their images start as root, although they or their framework name a user.
+ * The parameter `user` decides first, then the task's user as far as dkr_describe_user()
+ * says, then the image.
  *
  * The engine shows the files of an image only in a container. So if /etc/passwd matters,
  * this module creates a container that never starts, reads the files, and removes it.

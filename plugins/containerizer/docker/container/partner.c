@@ -1,9 +1,9 @@
 #include "partner.h"
 
 #include "apps/moves.h"
+#include "containers/docker/params.h"
+#include "containers/docker/text.h"
 #include "containers/partners.h"
-#include "settings/params.h"
-#include "text.h"
 
 /* A joiner counts as harmless, so it must not get the host's network or that of a third
  * container. */

@@ -9,12 +9,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "containers/docker/text.h"
 #include "containers/task_network.h"
 #include "engine/codec_private.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "signals/pid_signal.h"
-#include "text.h"
 
 enum { NETWORK_CALL_MS = 30000, CHANGES_MAX = 6, CHANGE_PAUSE_MS = 100 };
 

@@ -8,11 +8,11 @@
 
 #include <muster/time.h>
 
+#include "containers/docker/text.h"
+#include "containers/docker/values.h"
 #include "containers/stop_plan.h"
 #include "kit/alloc.h"
 #include "settings/spec.h"
-#include "settings/values.h"
-#include "text.h"
 
 /* Copy a JSON string, which may be missing. A string that is too long is truncated. Ids
  * always fit. */

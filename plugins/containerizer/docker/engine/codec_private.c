@@ -2,9 +2,9 @@
 
 #include <jansson.h>
 
+#include "containers/docker/text.h"
 #include "kit/alloc.h"
 #include "settings/spec.h"
-#include "text.h"
 
 #define BRIDGE_OPTION "com.docker.network.bridge."
 #define MTU_OPTION "com.docker.network.driver.mtu"

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "text.h"
+#include "containers/docker/text.h"
 
 enum { PATH_DEPTH_MAX = 8, SEGMENT_MAX = 64 };
 

@@ -6,7 +6,7 @@
 #include <muster/buf.h>
 #include <muster/kind/containerizer.h>
 
-#include "settings/fields.h"
+#include "containers/docker/fields.h"
 
 /* The body of "create container", with the members in the order of the fields. The caller
  * frees *out_json. MU_E_INVALID: a string is not UTF-8, or the fields contradict each

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "codec_answers.h"
+#include "containers/docker/text.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
-#include "text.h"
 
 enum {
     /* The newest API version that Muster is tested with. */

@@ -2,8 +2,8 @@
 #ifndef DKR_EXEC_CODEC_EXEC_H
 #define DKR_EXEC_CODEC_EXEC_H
 
+#include "containers/docker/fields.h"
 #include "machine.h"
-#include "settings/fields.h"
 
 /* Return true if spec asks for a terminal. A caller that was built with an older ABI
  * passes a spec without that member. */

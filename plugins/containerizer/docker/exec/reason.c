@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/docker/text.h"
 #include "kit/alloc.h"
-#include "text.h"
 
 /* Return the length of one prefix that a layer of the engine put in front of the reason.
  * 0: there is none. */

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "containers/docker/values.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
-#include "settings/values.h"
 #include "signals/pid_signal.h"
 
 /* A program may start processes while it is killed, so several rounds are needed. If it

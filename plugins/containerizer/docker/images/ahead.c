@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "codec_images.h"
+#include "containers/docker/text.h"
 #include "containers/images/credentials.h"
 #include "image_gc.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "pulls.h"
-#include "text.h"
 
 enum { AHEAD_ASK_TIMEOUT_MS = 60000, AHEAD_PATH_MAX = 4096 };
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "containers/docker/text.h"
 #include "containers/images/built.h"
 #include "containers/images/pins.h"
 #include "containers/images/repo_digests.h"
 #include "kit/alloc.h"
-#include "text.h"
 
 /* Parse JSON with all numbers as doubles, because an engine may write numbers that do not
  * fit into an integer. */

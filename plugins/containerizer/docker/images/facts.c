@@ -5,13 +5,13 @@
 #include <stdlib.h>
 
 #include "codec_images.h"
+#include "containers/docker/text.h"
 #include "containers/images/credentials.h"
 #include "containers/images/pushed.h"
 #include "image_gc.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/texts.h"
-#include "text.h"
 
 enum { QUESTION_PATIENCE_MS = 30000, QUESTIONS_MAX = 512, QUESTION_PATH_MAX = 4096 };
 

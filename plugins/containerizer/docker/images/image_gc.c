@@ -11,6 +11,7 @@
 
 #include "codec_images.h"
 #include "container/container.h"
+#include "containers/docker/text.h"
 #include "containers/images/codec_gc_config.h"
 #include "containers/images/disk.h"
 #include "containers/images/pins.h"
@@ -20,7 +21,6 @@
 #include "kit/jobs.h"
 #include "kit/list.h"
 #include "pulled.h"
-#include "text.h"
 
 enum {
     ASK_TIMEOUT_MS = 60000,

@@ -1,9 +1,9 @@
 /* See names.h. */
 #include "names.h"
 
+#include "containers/docker/text.h"
 #include "containers/images/built.h"
 #include "kit/alloc.h"
-#include "text.h"
 
 bool dkr_same_name(const char *a, const char *b)
 {

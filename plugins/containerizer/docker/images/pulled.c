@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "containers/docker/text.h"
 #include "containers/images/built.h"
 #include "kit/alloc.h"
 #include "names.h"
-#include "text.h"
 
 /* A command may be about to save and push the build that has a service's name. */
 enum { NEW_BUILD_MS = 3600 * 1000 };

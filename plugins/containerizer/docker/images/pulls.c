@@ -9,6 +9,7 @@
 
 #include "apps/app_of_task.h"
 #include "codec_images.h"
+#include "containers/docker/text.h"
 #include "containers/images/pins.h"
 #include "engine/codec_answers.h"
 #include "kit/alloc.h"
@@ -16,7 +17,6 @@
 #include "names.h"
 #include "pull_stream.h"
 #include "syncs.h"
-#include "text.h"
 
 enum {
     INSPECT_TIMEOUT_MS = 30000,

@@ -6,7 +6,7 @@
 
 #include <muster/time.h>
 
-#include "text.h"
+#include "containers/docker/text.h"
 
 enum {
     FRAME_HEAD = 8,

@@ -11,12 +11,12 @@
 
 #include <muster/buf.h>
 
+#include "containers/docker/text.h"
+#include "containers/docker/values.h"
 #include "containers/output_limit.h"
 #include "containers/sandbox_file.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
-#include "settings/values.h"
-#include "text.h"
 
 enum { PATH_MAX_BYTES = 8192 };
 

@@ -3,9 +3,9 @@
 
 #include <jansson.h>
 
+#include "containers/docker/text.h"
 #include "containers/engine_test.h"
 #include "inputs.h"
-#include "text.h"
 
 #define TEST_MOUNT "/agent"
 

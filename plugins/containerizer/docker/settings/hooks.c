@@ -1,8 +1,8 @@
 #include "hooks.h"
 
+#include "containers/docker/text.h"
+#include "containers/docker/values.h"
 #include "containers/partners.h"
-#include "text.h"
-#include "values.h"
 
 #define HOOK_PARTS " hook-arg hook-env hook-user hook-workdir hook-privileged "
 

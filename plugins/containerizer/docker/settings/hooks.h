@@ -8,7 +8,7 @@
 
 #include <muster/task.h>
 
-#include "fields.h"
+#include "containers/docker/fields.h"
 
 #define DKR_POST_START "post-start"
 #define DKR_PRE_STOP "pre-stop"

@@ -4,37 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <muster/buf.h>
+#include <muster/network.h>
 
-#include "apps/app_network.h"
 #include "apps/local_volume.h"
-#include "containers/codec_dns.h"
-#include "containers/compose_labels.h"
-#include "containers/oom.h"
+#include "containers/docker/params_special.h"
+#include "containers/docker/text.h"
 #include "containers/partners.h"
-#include "containers/task_network.h"
 #include "containers/volume_parts.h"
 #include "hooks.h"
 #include "kit/alloc.h"
-#include "params.h"
-#include "params_special.h"
-#include "text.h"
-#include "variables.h"
 
-enum {
-    /* The size limit for a variable or a path. The kernel refuses variables above this
-     * size. */
-    TEXT_MAX = 128 * 1024,
-    /* Mesos uses the same period, shares and minimums, so a task gets the same limits
-     * from Muster as from Mesos. The minimums are those of the kernel. */
-    CFS_PERIOD_US = 100000,
-    CFS_QUOTA_MIN_US = 1000,
-    CPU_SHARES_PER_CPU = 1024,
-    CPU_SHARES_MIN = 2,
-    LOG_FILES = 2,
-};
-static const int64_t mib = 1024 * 1024;
-static const int64_t memory_min_mib = 32;
+enum { LOG_FILES = 2, API_WITH_MOUNTS = 125 };
 /* Limits for the size of one file of the engine's log. The minimum leaves space for a
  * burst of output. */
 static const uint64_t log_min = 4000000, log_max = 100000000;
@@ -46,7 +26,6 @@ struct build {
     const struct mu_container_info *container;
     const struct dkr_spec_options *options;
     struct dkr_fields *fields;
-    const char *image, *network;
 };
 
 void dkr_spec_name(const struct mu_container_id *id,
@@ -62,161 +41,81 @@ char *dkr_spec_pins(const char *work_dir, const char *container_id)
     return plug_format("%s" DKR_PINS "%s", work_dir, container_id);
 }
 
-char *dkr_image_with_tag(const char *image)
-{
-    /* A colon before the last slash belongs to the port of a registry, not to a tag. */
-    const char *slash = strrchr(image, '/');
-    const char *name = slash == NULL ? image : slash + 1;
-    if (strpbrk(name, ":@") != NULL) {
-        return plug_strdup(image);
-    }
-    size_t len = strlen(image);
-    char *tagged = plug_alloc(len + sizeof(":latest"));
-    memcpy(tagged, image, len);
-    memcpy(tagged + len, ":latest", sizeof(":latest"));
-    return tagged;
-}
+/* ---- members that are fields of the same meaning ---- */
 
-static int check_member(const struct build *b, struct mu_error *err)
+static void put_text(struct dkr_fields *f, const char *path, const char *text)
 {
-    const char *option = plug_task_member(b->task) != NULL
-                             ? plug_network_option(&b->container->parameters)
-                             : NULL;
-    return option != NULL
-               ? mu_fail(err, MU_E_INVALID,
-                         "the parameter '%s' is not possible in the private network",
-                         option)
-               : plug_check_member(b->task, b->container, err);
-}
-
-static int find_network(struct build *b, struct mu_error *err)
-{
-    /* The user's --network parameter wins over the task's network mode. */
-    const char *asked = dkr_params_network(&b->container->parameters);
-    if (asked != NULL) {
-        /* The command line also has a longer form, "name=NET,alias=NAME". It is not
-         * supported. */
-        if (*asked == '\0' || strchr(asked, '=') != NULL || strchr(asked, ',') != NULL) {
-            return mu_fail(err, MU_E_INVALID, "network '%s' is not a name", asked);
-        }
-        b->network = asked;
-        return 0;
-    }
-    switch (b->container->network) {
-    case 0: /* not given: the host's network, as in Mesos */
-    case MU_NETWORK_HOST:
-        b->network = "host";
-        return 0;
-    case MU_NETWORK_BRIDGE:
-        b->network = "bridge";
-        return 0;
-    case MU_NETWORK_NONE:
-        b->network = "none";
-        return 0;
-    case MU_NETWORK_USER:
-        b->network = b->options->network != NULL ? b->options->network
-                                                 : b->container->network_name;
-        if (b->network == NULL || *b->network == '\0') {
-            return mu_fail(err, MU_E_INVALID, "network mode USER without a network name");
-        }
-        return 0;
-    default:
-        return mu_fail(err, MU_E_INVALID, "network mode %u is not known",
-                       b->container->network);
+    if (text != NULL) {
+        dkr_fields_string(f, path, NULL, text);
     }
 }
 
-static void add_env(struct build *b, const char *name, const char *value)
+static void put_texts(struct dkr_fields *f, const char *path, const struct mu_strings *v)
 {
-    struct mu_buf text;
-    mu_buf_init(&text, TEXT_MAX);
-    (void)mu_buf_printf(&text, "%s=%s", name, value == NULL ? "" : value);
-    dkr_fields_string(b->fields, "Env.+", NULL, mu_buf_str(&text));
-    mu_buf_release(&text);
+    for (size_t i = 0; i < v->count; i++) {
+        dkr_fields_string(f, path, NULL, v->v[i]);
+    }
 }
 
-/* Write the environment. Errors name a variable, but not its value, which may be a
- * secret. */
-static int build_env(struct build *b, struct mu_error *err)
+static void put_switch(struct dkr_fields *f, const char *path, struct dkr_switch value)
 {
-    char name[DKR_NAME_MAX];
-
-    for (size_t i = 0; b->in->env != NULL && i < b->in->env->count; i++) {
-        const struct mu_pair *pair = &b->in->env->v[i];
-        size_t value_len = pair->value == NULL ? 0 : strlen(pair->value);
-        if (*pair->key == '\0' || strchr(pair->key, '=') != NULL) {
-            return mu_fail(err, MU_E_INVALID,
-                           "'%s' is not a valid name for an environment variable",
-                           pair->key);
-        }
-        if (strlen(pair->key) + value_len + 2 > TEXT_MAX) {
-            return mu_fail(err, MU_E_INVALID,
-                           "environment variable '%s' is longer than %d bytes", pair->key,
-                           TEXT_MAX);
-        }
-        /* This variable is set below, to the path of the sandbox in the container. */
-        if (!dkr_equal(pair->key, "MESOS_SANDBOX")) {
-            add_env(b, pair->key, pair->value);
-        }
+    if (value.is_given) {
+        dkr_fields_bool(f, path, value.is_on);
     }
-    dkr_spec_name(&b->in->id, b->options->has_own_prefix, name);
-    add_env(b, "MESOS_SANDBOX", b->options->sandbox_directory);
-    /* Mesos sets this variable, too. */
-    add_env(b, "MESOS_CONTAINER_NAME", name);
-    return 0;
 }
 
-static int build_command(struct build *b, struct mu_error *err)
+static void put_number(struct dkr_fields *f, const char *path, struct dkr_number number)
 {
-    const struct mu_command *command = &b->task->command;
-
-    if (command->shell) {
-        if (!command->has_value || command->value == NULL) {
-            return mu_fail(err, MU_E_INVALID, "a shell command without a value");
-        }
-        /* The image may have an entrypoint of its own. That entrypoint would get the
-         * shell command as its arguments. So replace it with the shell, as Mesos does. */
-        dkr_fields_string(b->fields, "Entrypoint.+", NULL, "/bin/sh");
-        dkr_fields_string(b->fields, "Cmd.+", NULL, "-c");
-        dkr_fields_string(b->fields, "Cmd.+", NULL, command->value);
-        return 0;
+    if (number.is_given) {
+        dkr_fields_int(f, path, number.value);
     }
-    /* If the command has neither a value nor arguments, the engine runs the image's own
-     * command. */
-    if (command->has_value && command->value != NULL) {
-        dkr_fields_string(b->fields, "Cmd.+", NULL, command->value);
-    }
-    for (size_t i = 0; i < command->args.count; i++) {
-        dkr_fields_string(b->fields, "Cmd.+", NULL, command->args.v[i]);
-    }
-    return 0;
 }
 
-static int64_t memory_bytes(int64_t mem_milli)
+static void put_process(struct dkr_fields *f, const struct dkr_description *d)
 {
-    int64_t bytes = 0;
-    if (__builtin_mul_overflow(mem_milli / 1000, mib, &bytes) ||
-        __builtin_add_overflow(bytes, mem_milli % 1000 * mib / 1000, &bytes)) {
-        /* The limit does not fit into the engine's 64-bit number, so it is in effect
-         * unlimited. */
-        return INT64_MAX;
+    put_text(f, "Image", d->image);
+    put_texts(f, "Env.+", &d->env);
+    put_text(f, "Entrypoint.+", d->entrypoint);
+    put_texts(f, "Cmd.+", &d->args);
+    put_text(f, "User", d->user);
+    put_text(f, "WorkingDir", d->workdir);
+    put_text(f, "StopSignal", d->stop_signal);
+    put_switch(f, "Tty", d->has_tty);
+    put_switch(f, "OpenStdin", d->has_open_stdin);
+    put_switch(f, "HostConfig.Init", d->has_init);
+    if (d->waits_for_client) {
+        dkr_fields_bool(f, "StdinOnce", true);
     }
-    return bytes > memory_min_mib * mib ? bytes : memory_min_mib * mib;
 }
 
-static void add_cpus(int64_t cpus_milli, int64_t quota_milli, struct dkr_fields *out)
+static void put_network(struct dkr_fields *f, const struct dkr_description *d)
 {
-    /* Shares are a weight: they matter only while the processors are busy. The quota is a
-     * hard limit. */
-    int64_t shares = cpus_milli * CPU_SHARES_PER_CPU / 1000;
-    dkr_fields_int(out, "HostConfig.CpuShares",
-                   shares > CPU_SHARES_MIN ? shares : CPU_SHARES_MIN);
-    if (quota_milli > 0) {
-        int64_t quota = quota_milli * (CFS_PERIOD_US / 1000);
-        dkr_fields_int(out, "HostConfig.CpuPeriod", CFS_PERIOD_US);
-        dkr_fields_int(out, "HostConfig.CpuQuota",
-                       quota > CFS_QUOTA_MIN_US ? quota : CFS_QUOTA_MIN_US);
+    put_text(f, "HostConfig.NetworkMode", d->network);
+    put_text(f, "Hostname", d->host_name);
+    put_text(f, "Domainname", d->domain_name);
+    put_texts(f, "HostConfig.ExtraHosts.+", &d->extra_hosts);
+    put_texts(f, "HostConfig.Dns.+", &d->dns_servers);
+    put_texts(f, "HostConfig.DnsSearch.+", &d->dns_search);
+    put_texts(f, "HostConfig.DnsOptions.+", &d->dns_options);
+    for (size_t i = 0; i < d->ports.count; i++) {
+        const struct mu_port_mapping *port = &d->ports.v[i];
+        char host_port[8];
+        (void)snprintf(host_port, sizeof(host_port), "%u", port->host_port); /* fits */
+        dkr_fields_publish(f, port->container_port, port->protocol, "", host_port);
     }
+}
+
+static void put_limits(struct dkr_fields *f, const struct dkr_limits *limits)
+{
+    put_number(f, "HostConfig.CpuShares", limits->cpu_shares);
+    put_number(f, "HostConfig.CpuPeriod", limits->cpu_period_us);
+    put_number(f, "HostConfig.CpuQuota", limits->cpu_quota_us);
+    put_number(f, "HostConfig.NanoCpus", limits->nano_cpus);
+    put_number(f, "HostConfig.Memory", limits->memory_bytes);
+    put_number(f, "HostConfig.MemoryReservation", limits->reserved_bytes);
+    put_number(f, "HostConfig.MemorySwap", limits->memory_and_swap_bytes);
+    put_number(f, "HostConfig.MemorySwappiness", limits->swappiness);
+    put_number(f, "HostConfig.PidsLimit", limits->pids);
 }
 
 void dkr_spec_limits(const struct mu_resources *resources,
@@ -224,218 +123,134 @@ void dkr_spec_limits(const struct mu_resources *resources,
                      bool enable_cfs,
                      struct dkr_fields *out)
 {
-    int64_t cpus_milli = mu_resources_scalar(resources, "cpus");
-    int64_t mem_milli = mu_resources_scalar(resources, "mem");
-    int64_t own_cpus = limits == NULL ? 0 : limits->cpus_milli;
-    int64_t own_mem = limits == NULL ? 0 : limits->mem_milli;
+    struct dkr_limits typed = {0};
+    dkr_describe_limits(resources, limits, enable_cfs, &typed);
+    put_limits(out, &typed);
+}
 
-    /* A task's own limit wins over the agent's --cgroups_enable_cfs. */
-    int64_t quota_milli = own_cpus > 0                  ? own_cpus
-                          : own_cpus == 0 && enable_cfs ? cpus_milli
-                                                        : 0;
-    /* Ignore numbers that would overflow. No host has so many processors. */
-    if (cpus_milli > 0 && cpus_milli < INT64_MAX / CPU_SHARES_PER_CPU &&
-        quota_milli < INT64_MAX / CFS_PERIOD_US) {
-        add_cpus(cpus_milli, quota_milli, out);
+static void put_permissions(struct dkr_fields *f, const struct dkr_description *d)
+{
+    put_switch(f, "HostConfig.Privileged", d->is_privileged);
+    put_switch(f, "HostConfig.ReadonlyRootfs", d->is_read_only);
+    put_number(f, "HostConfig.ShmSize", d->shm_bytes);
+    put_number(f, "HostConfig.OomScoreAdj", d->oom_score);
+    put_texts(f, "HostConfig.CapAdd.+", &d->added_capabilities);
+    put_texts(f, "HostConfig.CapDrop.+", &d->dropped_capabilities);
+    put_texts(f, "HostConfig.GroupAdd.+", &d->added_groups);
+    put_texts(f, "HostConfig.SecurityOpt.+", &d->security_options);
+    put_text(f, "HostConfig.PidMode", d->pid_mode);
+    put_text(f, "HostConfig.IpcMode", d->ipc_mode);
+    put_text(f, "HostConfig.UTSMode", d->uts_mode);
+    for (size_t i = 0; i < d->ulimit_count; i++) {
+        put_text(f, "HostConfig.Ulimits.+.Name", d->ulimits[i].name);
+        dkr_fields_int(f, "HostConfig.Ulimits.$.Soft", d->ulimits[i].soft);
+        dkr_fields_int(f, "HostConfig.Ulimits.$.Hard", d->ulimits[i].hard);
     }
-    if (mem_milli > 0 && own_mem != MU_UNLIMITED) {
-        dkr_fields_int(out, "HostConfig.Memory",
-                       memory_bytes(own_mem > 0 ? own_mem : mem_milli));
+    for (size_t i = 0; i < d->device_count; i++) {
+        put_text(f, "HostConfig.Devices.+.PathOnHost", d->devices[i].source);
+        put_text(f, "HostConfig.Devices.$.PathInContainer", d->devices[i].target);
+        put_text(f, "HostConfig.Devices.$.CgroupPermissions", d->devices[i].access);
     }
-    /* If the hard limit is higher or missing, reserve the requested memory, so that the
-     * task keeps it when the host runs out of memory. */
-    if (mem_milli > 0 && (own_mem == MU_UNLIMITED || own_mem > mem_milli)) {
-        dkr_fields_int(out, "HostConfig.MemoryReservation", memory_bytes(mem_milli));
+    for (size_t i = 0; i < d->sysctls.count; i++) {
+        dkr_fields_string(f, "HostConfig.Sysctls.*", d->sysctls.v[i].key,
+                          d->sysctls.v[i].value);
     }
 }
 
-static void
-add_bind_mount(struct build *b, const char *host, const char *target, bool read_only)
+/* ---- mounts ---- */
+
+static void put_long_mount(struct dkr_fields *f, const struct dkr_mount *m)
 {
-    dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "bind");
-    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Source", NULL, host);
-    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
-    if (read_only) {
-        dkr_fields_bool(b->fields, "HostConfig.Mounts.$.ReadOnly", true);
+    static const char *const types[] = {[DKR_MOUNT_BIND] = "bind",
+                                        [DKR_MOUNT_TMPFS] = "tmpfs",
+                                        [DKR_MOUNT_ANONYMOUS] = "volume"};
+    put_text(f, "HostConfig.Mounts.+.Type", types[m->kind]);
+    put_text(f, "HostConfig.Mounts.$.Source", m->source);
+    put_text(f, "HostConfig.Mounts.$.Target", m->target);
+    if (m->is_read_only) {
+        dkr_fields_bool(f, "HostConfig.Mounts.$.ReadOnly", true);
     }
+    if (m->kind == DKR_MOUNT_ANONYMOUS && !m->is_seeded) {
+        dkr_fields_bool(f, "HostConfig.Mounts.$.VolumeOptions.NoCopy", true);
+    }
+    put_number(f, "HostConfig.Mounts.$.TmpfsOptions.SizeBytes", m->tmpfs_bytes);
+    put_number(f, "HostConfig.Mounts.$.TmpfsOptions.Mode", m->tmpfs_mode);
 }
 
-/* Bind a host path to a path in the container. A Bind (as in "docker run -v") creates a
- * missing host directory. But its syntax allows no colon in a path, so such paths become
- * a Mount. */
-static void
-add_bind(struct build *b, const char *host, const char *target, bool read_only)
+/* A Bind (as in "docker run -v") creates a missing host directory. But its syntax allows
+ * no colon in a path, so such paths become a Mount. */
+static void put_bind(struct dkr_fields *f,
+                     const struct dkr_mount *m,
+                     bool is_mount_preferred,
+                     unsigned api)
 {
-    bool has_colon = strchr(host, ':') != NULL || strchr(target, ':') != NULL;
-    if (has_colon && b->options->api_version >= 125) {
-        add_bind_mount(b, host, target, read_only);
+    bool has_colon = strchr(m->source, ':') != NULL || strchr(m->target, ':') != NULL;
+    if ((has_colon || is_mount_preferred) && api >= API_WITH_MOUNTS) {
+        put_long_mount(f, m);
         return;
     }
-    struct mu_buf bind;
-    mu_buf_init(&bind, TEXT_MAX);
-    (void)mu_buf_printf(&bind, "%s:%s:%s", host, target, read_only ? "ro" : "rw");
-    dkr_fields_string(b->fields, "HostConfig.Binds.+", NULL, mu_buf_str(&bind));
-    mu_buf_release(&bind);
+    mu_auto_free char *bind =
+        plug_format("%s:%s%s%s", m->source, m->target, m->options != NULL ? ":" : "",
+                    m->options != NULL ? m->options : "");
+    put_text(f, "HostConfig.Binds.+", bind);
 }
 
 /* The engine fills an empty volume of its own with the image's files. So the first
  * container gets the directory as such a volume. It has no name, and goes with the
  * container. The engine unmounts the directory before that, so the data stays. Later
  * containers get a plain bind, which keeps the engine's removals away from the data. */
-static bool
-add_filled(struct build *b, const char *host, const char *target, bool read_only)
+static void put_seeded(struct dkr_fields *f, const struct dkr_mount *m)
 {
     static const char options[] =
         "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Options.*";
-    const char *paths = mu_pairs_get(&b->task->labels, PLUG_LABEL_FILLS);
-    mu_auto_free char *line = plug_format("\n%s\n", target);
-    bool is_volume = false;
-    for (size_t i = 0; i < b->task->own_volumes.count; i++) {
-        is_volume = is_volume || dkr_equal(b->task->own_volumes.v[i], host);
-    }
-    if (paths == NULL || read_only || !is_volume || strstr(paths, line) == NULL ||
-        !plug_is_empty_directory(host)) {
-        return false;
-    }
-    dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "volume");
-    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
-    dkr_fields_string(b->fields, "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Name",
-                      NULL, "local");
-    dkr_fields_string(b->fields, options, "type", "none");
-    dkr_fields_string(b->fields, options, "o", "bind");
-    dkr_fields_string(b->fields, options, "device", host);
-    return true;
+    put_text(f, "HostConfig.Mounts.+.Type", "volume");
+    put_text(f, "HostConfig.Mounts.$.Target", m->target);
+    put_text(f, "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Name", "local");
+    dkr_fields_string(f, options, "type", "none");
+    dkr_fields_string(f, options, "o", "bind");
+    dkr_fields_string(f, options, "device", m->source);
 }
 
-/* Return true if a component of the path is "..". */
-static bool has_dot_dot(const char *path)
+static void put_mount(struct dkr_fields *f,
+                      const struct dkr_mount *m,
+                      const char *pins,
+                      unsigned api_version)
 {
-    for (const char *p = path; *p != '\0'; p += strspn(p, "/")) {
-        size_t len = strcspn(p, "/");
-        if (len == 2 && memcmp(p, "..", 2) == 0) {
-            return true;
-        }
-        p += len;
-    }
-    return false;
-}
-
-static char *join(const char *directory, const char *path)
-{
-    struct mu_buf text;
-    mu_buf_init(&text, TEXT_MAX);
-    (void)mu_buf_printf(&text, "%s/%s", directory, path);
-    return mu_buf_take(&text);
-}
-
-static int
-build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *err)
-{
-    const char *inside = volume->container_path;
-    const char *outside = volume->host_path;
-
-    if (inside == NULL || *inside == '\0') {
-        return mu_fail(err, MU_E_INVALID, "a volume without a container path");
-    }
-    if (outside == NULL || *outside == '\0') { /* a directory of the sandbox */
-        outside = inside + strspn(inside, "/");
-        if (*inside != '/') {
-            /* This directory is in the sandbox, which is mounted anyway. It needs no
-             * mount of its own. */
-            return 0;
-        }
-    }
-    if (*outside != '/' && *inside != '/') {
-        return mu_fail(err, MU_E_INVALID,
-                       "volume '%s': host path '%s' and container path are both relative",
-                       inside, outside);
-    }
-    if (*outside != '/' && has_dot_dot(outside)) {
-        return mu_fail(err, MU_E_INVALID,
-                       "volume '%s': host path '%s' leaves the sandbox", inside, outside);
-    }
-    /* A relative path means a path in the sandbox, on the host as well as in the
-     * container. */
-    char *host = *outside == '/' ? plug_strdup(outside) : join(b->in->sandbox, outside);
-    char *target = *inside == '/' ? plug_strdup(inside)
-                                  : join(b->options->sandbox_directory, inside);
-    if (b->options->pins_parts && plug_part_of(outside) != NULL) {
-        mu_auto_free char *pins = dkr_spec_pins(b->in->agent_label, b->in->id.s);
-        mu_auto_free char *pin =
-            plug_format("%s/%td", pins, volume - b->container->volumes.v);
-        (b->options->api_version >= 125 ? add_bind_mount : add_bind)(b, pin, target,
-                                                                     volume->read_only);
-    } else if (!add_filled(b, host, target, volume->read_only)) {
-        add_bind(b, host, target, volume->read_only);
-    }
-    free(host);
-    free(target);
-    return 0;
-}
-
-static int build_volumes(struct build *b, struct mu_error *err)
-{
-    if (b->options->api_version >= 125) {
-        /* The sandbox exists, so it can be a Mount, which allows all characters. */
-        dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "bind");
-        dkr_fields_string(b->fields, "HostConfig.Mounts.$.Source", NULL, b->in->sandbox);
-        dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL,
-                          b->options->sandbox_directory);
+    if (m->is_long_form) {
+        put_long_mount(f, m);
+    } else if (m->kind == DKR_MOUNT_ANONYMOUS) {
+        dkr_fields_empty(f, "Volumes.*", m->target);
+    } else if (m->kind == DKR_MOUNT_TMPFS) {
+        dkr_fields_string(f, "HostConfig.Tmpfs.*", m->target, m->options);
+    } else if (pins != NULL && m->volume_index.is_given &&
+               plug_part_of(m->source) != NULL) {
+        struct dkr_mount pinned = *m;
+        pinned.source = plug_format("%s/%lld", pins, (long long)m->volume_index.value);
+        put_bind(f, &pinned, true, api_version);
+        free(pinned.source);
+    } else if (m->is_seeded && plug_is_empty_directory(m->source)) {
+        put_seeded(f, m);
     } else {
-        add_bind(b, b->in->sandbox, b->options->sandbox_directory, false);
+        put_bind(f, m, false, api_version);
     }
-    for (size_t i = 0; i < b->container->volumes.count; i++) {
-        int rc = build_volume(b, &b->container->volumes.v[i], err);
-        if (rc < 0) {
-            return rc;
-        }
-    }
-    return 0;
 }
 
-static int build_ports(struct build *b, struct mu_error *err)
+void dkr_spec_encode(struct dkr_description *d,
+                     const char *pins,
+                     unsigned api_version,
+                     struct dkr_fields *out)
 {
-    const struct mu_port_mappings *ports = &b->container->ports;
-
-    if (ports->count > 0 &&
-        (dkr_equal(b->network, "host") || dkr_equal(b->network, "none"))) {
-        return mu_fail(err, MU_E_INVALID,
-                       "port mappings are not possible with network '%s'", b->network);
+    put_process(out, d);
+    for (size_t i = 0; i < d->mount_count; i++) {
+        put_mount(out, &d->mounts[i], pins, api_version);
     }
-    for (size_t i = 0; i < ports->count; i++) {
-        const struct mu_port_mapping *port = &ports->v[i];
-        char host_port[8];
-        /* The task may only use ports that it was offered. Otherwise two tasks could ask
-         * for the same port. */
-        if (!mu_resources_has_port(&b->task->resources, port->host_port)) {
-            return mu_fail(err, MU_E_INVALID, "Port [%u] not included in resources",
-                           port->host_port);
-        }
-        if (port->container_port == 0) {
-            return mu_fail(err, MU_E_INVALID, "a port mapping without a container port");
-        }
-        (void)snprintf(host_port, sizeof(host_port), "%u", port->host_port); /* fits */
-        dkr_fields_publish(b->fields, port->container_port,
-                           port->protocol[0] == '\0' ? "tcp" : port->protocol, "",
-                           host_port);
-    }
-    return 0;
+    put_network(out, d);
+    put_limits(out, &d->limits);
+    put_permissions(out, d);
+    dkr_fields_move(out, &d->engine_fields);
 }
 
-static int build_network(struct build *b, struct mu_error *err)
-{
-    const char *hostname = b->container->hostname;
-
-    dkr_fields_string(b->fields, "HostConfig.NetworkMode", NULL, b->network);
-    if (hostname != NULL && *hostname != '\0') {
-        if (dkr_equal(b->network, "host")) {
-            return mu_fail(err, MU_E_INVALID,
-                           "a hostname is not possible with network 'host'");
-        }
-        dkr_fields_string(b->fields, "Hostname", NULL, hostname);
-    }
-    return build_ports(b, err);
-}
+/* ---- what only containers of an engine have ---- */
 
 /* Add the labels by which Muster finds its containers. They come last, so that no
  * parameter can replace them. */
@@ -452,87 +267,7 @@ static void build_labels(struct build *b)
     dkr_fields_string(b->fields, "Labels.*", "MESOS_TASK_ID", b->task->id.s);
 }
 
-static void add_all(struct build *b, const char *path, const struct mu_strings *texts)
-{
-    for (size_t i = 0; i < texts->count; i++) {
-        dkr_fields_string(b->fields, path, NULL, texts->v[i]);
-    }
-}
-
-static void build_dns(struct build *b)
-{
-    static const char *const paths[] = {"HostConfig.Dns.+", "HostConfig.DnsSearch.+",
-                                        "HostConfig.DnsOptions.+"};
-    if (dkr_equal(b->network, "none") || dkr_starts_with(b->network, "container:")) {
-        return;
-    }
-    if (plug_task_chains_resolvers(b->task) &&
-        dkr_equal(b->network, DKR_PRIVATE_NETWORK)) {
-        dkr_fields_unset(b->fields, "HostConfig.Dns");
-    }
-    bool is_set[PLUG_COUNT_OF(paths)];
-    for (size_t i = 0; i < PLUG_COUNT_OF(paths); i++) {
-        is_set[i] = dkr_fields_find(b->fields, paths[i]) != NULL;
-    }
-    bool is_bridge = dkr_equal(b->network, "bridge") || dkr_equal(b->network, "default");
-    struct plug_dns of_flag = {0};
-    const struct plug_dns *dns = is_set[0] ? NULL : b->options->task_dns;
-    /* As in Mesos, the agent's default applies only if no parameter of the task is about
-     * name servers. */
-    if (!is_set[0] && !is_set[1] && !is_set[2] && !dkr_equal(b->network, "host") &&
-        plug_dns_find(b->options->dns, is_bridge ? PLUG_DNS_BRIDGE : PLUG_DNS_USER,
-                      b->network, &of_flag)) {
-        dns = &of_flag;
-    }
-    if (dns != NULL) {
-        const struct mu_strings *lists[] = {&dns->nameservers, &dns->search,
-                                            &dns->options};
-        for (size_t i = 0; i < PLUG_COUNT_OF(paths); i++) {
-            if (!is_set[i]) {
-                add_all(b, paths[i], lists[i]);
-            }
-        }
-    }
-    plug_dns_release(&of_flag);
-}
-
-/* Apply the agent's flags where the task's parameters have set nothing. */
-static void build_default_limits(struct build *b)
-{
-    const struct plug_rlimits *r = &b->options->rlimits;
-    for (unsigned i = 0; i < PLUG_RLIMITS; i++) {
-        bool is_wanted = (r->given >> i & 1) != 0;
-        for (size_t k = 0; is_wanted && k < b->fields->count; k++) {
-            const struct dkr_field *f = &b->fields->v[k];
-            is_wanted = !dkr_equal(f->path, "HostConfig.Ulimits.+.Name") ||
-                        !dkr_equal(f->text, plug_rlimit_name(i));
-        }
-        if (is_wanted) {
-            dkr_fields_string(b->fields, "HostConfig.Ulimits.+.Name", NULL,
-                              plug_rlimit_name(i));
-            dkr_fields_int(b->fields, "HostConfig.Ulimits.$.Soft", (int64_t)r->v[i].soft);
-            dkr_fields_int(b->fields, "HostConfig.Ulimits.$.Hard", (int64_t)r->v[i].hard);
-        }
-    }
-    const struct dkr_field *memory = dkr_fields_find(b->fields, "HostConfig.Memory");
-    if (b->options->limits_swap && memory != NULL &&
-        dkr_fields_find(b->fields, "HostConfig.MemorySwap") == NULL) {
-        dkr_fields_int(b->fields, "HostConfig.MemorySwap", memory->number);
-    }
-}
-
-static void build_default_oom_score(struct build *b)
-{
-    const struct dkr_field *limit = dkr_fields_find(b->fields, "HostConfig.Memory");
-    int64_t reserved = memory_bytes(mu_resources_scalar(&b->task->resources, "mem"));
-    int score = plug_oom_score(reserved, limit != NULL ? limit->number : 0,
-                               b->options->host_memory_bytes);
-    if (score != 0 && dkr_fields_find(b->fields, "HostConfig.OomScoreAdj") == NULL) {
-        dkr_fields_int(b->fields, "HostConfig.OomScoreAdj", score);
-    }
-}
-
-static int build_joins(struct build *b, struct mu_error *err)
+static int build_joins(struct build *b, const char *network, struct mu_error *err)
 {
     const struct mu_pairs *list = &b->container->parameters;
     for (size_t i = 0; i < list->count; i++) {
@@ -545,7 +280,7 @@ static int build_joins(struct build *b, struct mu_error *err)
             return mu_fail(err, MU_E_INVALID,
                            "all docker parameters 'join-...' must name the same app");
         }
-        if (is_network && !dkr_equal(b->network, "none")) {
+        if (is_network && !dkr_equal(network, "none")) {
             return mu_fail(
                 err, MU_E_INVALID,
                 "docker parameter 'join-network' needs the network mode 'none'");
@@ -566,72 +301,34 @@ static int build_joins(struct build *b, struct mu_error *err)
     return 0;
 }
 
-static void build_default_host_name(struct build *b)
+static int build_all(struct build *b, struct dkr_description *d, struct mu_error *err)
 {
-    const char *name = b->options->host_name;
-    const char *network = dkr_fields_find(b->fields, "HostConfig.NetworkMode")->text;
-    const struct dkr_field *uts = dkr_fields_find(b->fields, "HostConfig.UTSMode");
-    bool is_shared = dkr_equal(network, "host") ||
-                     dkr_starts_with(network, "container:") ||
-                     (uts != NULL && uts->text[0] != '\0');
-    if (name != NULL && name[0] != '\0' && !is_shared &&
-        dkr_fields_find(b->fields, "Hostname") == NULL) {
-        dkr_fields_string(b->fields, "Hostname", NULL, name);
-    }
-}
-
-static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err)
-{
-    struct dkr_params_target target = {.fields = b->fields,
-                                       .api_version = b->options->api_version};
-    int rc = check_member(b, err);
-    if (rc < 0 || (rc = find_network(b, err)) < 0) {
-        return rc;
-    }
-    if (b->options->network == NULL && dkr_equal(b->network, DKR_PRIVATE_NETWORK)) {
+    const struct dkr_spec_options *options = b->options;
+    unsigned api_version = options->common.api_version;
+    if (options->common.private_network == NULL &&
+        dkr_equal(d->network, DKR_PRIVATE_NETWORK)) {
         return mu_fail(
             err, MU_E_INVALID,
             "the network '" DKR_PRIVATE_NETWORK
             "' passes nothing. The private network is called '" MU_PRIVATE_NETWORK "'");
     }
-    dkr_fields_string(b->fields, "Image", NULL, b->image);
-    if ((rc = build_env(b, err)) < 0 || (rc = build_command(b, err)) < 0 ||
-        (rc = build_volumes(b, err)) < 0 || (rc = build_network(b, err)) < 0) {
+    /* The sandbox exists, so it can be a Mount, which allows all characters. */
+    mu_auto_free char *source = plug_strdup(b->in->sandbox);
+    char writable[] = "rw";
+    const struct dkr_mount sandbox = {.kind = DKR_MOUNT_BIND,
+                                      .source = source,
+                                      .target = d->sandbox_directory,
+                                      .options = writable};
+    put_bind(b->fields, &sandbox, true, api_version);
+    mu_auto_free char *pins =
+        options->pins_parts ? dkr_spec_pins(b->in->agent_label, b->in->id.s) : NULL;
+    dkr_spec_encode(d, pins, api_version, b->fields);
+    int rc = build_joins(b, d->network, err);
+    if (rc < 0) {
         return rc;
     }
-    dkr_spec_limits(&b->task->resources, &b->task->limits, b->options->enable_cfs,
-                    b->fields);
-    if (b->container->privileged) {
-        dkr_fields_bool(b->fields, "HostConfig.Privileged", true);
-    }
-    if (b->task->has_terminal) {
-        dkr_fields_bool(b->fields, "Tty", true);
-        dkr_fields_bool(b->fields, "OpenStdin", true);
-    }
-    if (mu_pairs_get(&b->task->labels, PLUG_LABEL_ATTACHED) != NULL) {
-        dkr_fields_bool(b->fields, "OpenStdin", true);
-        dkr_fields_bool(b->fields, "StdinOnce", true);
-    }
-    target.network = b->network;
-    /* The user's docker parameters come after the task's other settings, because a later
-     * setting replaces an earlier setting. */
-    rc = dkr_params_apply(&b->container->parameters, &target, err);
-    /* Hand the list over before rc is checked, so that the caller frees it after an
-     * error, too. */
-    out->ignored = target.ignored;
-    if (rc < 0 || (rc = build_joins(b, err)) < 0 ||
-        (rc = dkr_variables_fill(b->in, b->fields, err)) < 0 ||
-        (rc = dkr_hooks_check(&b->container->parameters, err)) < 0) {
-        return rc;
-    }
-    build_dns(b);
-    build_default_host_name(b);
-    build_default_limits(b);
-    build_default_oom_score(b);
     build_labels(b);
-    const struct dkr_field *tty = dkr_fields_find(b->fields, "Tty");
-    out->has_tty = tty != NULL && tty->number != 0;
-    return 0;
+    return dkr_hooks_check(&b->container->parameters, err);
 }
 
 int dkr_spec_build(const struct mu_container_spec *in,
@@ -639,26 +336,18 @@ int dkr_spec_build(const struct mu_container_spec *in,
                    struct dkr_spec *out,
                    struct mu_error *err)
 {
-    const struct mu_container_info *container = &in->task->container;
+    char name[DKR_NAME_MAX];
+    struct dkr_describe_options common = options->common;
     struct dkr_spec made = {0};
     struct build b = {.in = in,
                       .task = in->task,
-                      .container = container,
+                      .container = &in->task->container,
                       .options = options,
-                      .fields = &made.fields,
-                      .network = ""};
-
-    if (container->image == NULL || *container->image == '\0') {
-        return mu_fail(err, MU_E_INVALID, "a docker container without an image");
-    }
-    if (in->sandbox == NULL || in->sandbox[0] != '/') {
-        return mu_fail(err, MU_E_INVALID, "the sandbox is not an absolute path");
-    }
-    char *image = dkr_image_with_tag(container->image);
-    b.image = image;
-    int rc = build_all(&b, &made, err);
-    made.image = image;
-    if (rc < 0) {
+                      .fields = &made.fields};
+    dkr_spec_name(&in->id, options->has_own_prefix, name);
+    common.container_name = name;
+    int rc = dkr_describe(in, &common, &made.description, err);
+    if (rc < 0 || (rc = build_all(&b, &made.description, err)) < 0) {
         dkr_spec_release(&made);
         return rc;
     }
@@ -689,7 +378,6 @@ bool dkr_spec_bound_log(struct dkr_spec *spec, uint64_t output_max)
 void dkr_spec_release(struct dkr_spec *spec)
 {
     dkr_fields_release(&spec->fields);
-    mu_strings_release(&spec->ignored);
-    free(spec->image);
+    dkr_description_release(&spec->description);
     *spec = (struct dkr_spec){0};
 }

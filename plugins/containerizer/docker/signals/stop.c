@@ -9,14 +9,14 @@
 
 #include "container/container.h"
 #include "container/driver.h"
+#include "containers/docker/text.h"
+#include "containers/docker/values.h"
 #include "containers/stop_plan.h"
 #include "exec/driver.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "kit/list.h"
 #include "pid_signal.h"
-#include "settings/values.h"
-#include "text.h"
 
 /* The time limit of the script in signal_from_inside(). */
 enum { BLIND_MS = 10000 };

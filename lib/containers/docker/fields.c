@@ -53,6 +53,15 @@ void dkr_fields_empty(struct dkr_fields *f, const char *path, const char *key)
     (void)add(f, DKR_FIELD_EMPTY_OBJECT, path, key); /* it needs no value */
 }
 
+void dkr_fields_move(struct dkr_fields *dst, struct dkr_fields *src)
+{
+    for (size_t i = 0; i < src->count; i++) {
+        dst->v = plug_grow(dst->v, dst->count, &dst->cap, sizeof(dst->v[0]));
+        dst->v[dst->count++] = src->v[i];
+    }
+    src->count = 0;
+}
+
 static bool is_at_or_below(const char *path, const char *top)
 {
     size_t len = strlen(top);

@@ -1,7 +1,7 @@
 /* The docker command line options whose values have a syntax of their own. The table in
  * params.c names one function for each option. Pure. */
-#ifndef DKR_SETTINGS_PARAMS_SPECIAL_H
-#define DKR_SETTINGS_PARAMS_SPECIAL_H
+#ifndef DKR_PARAMS_SPECIAL_H
+#define DKR_PARAMS_SPECIAL_H
 
 #include "params.h"
 
@@ -11,7 +11,6 @@
 
 DKR_SPECIAL(env);
 DKR_SPECIAL(label);
-DKR_SPECIAL(entrypoint);
 DKR_SPECIAL(mac_address);
 DKR_SPECIAL(expose);
 DKR_SPECIAL(publish);
@@ -31,8 +30,7 @@ DKR_SPECIAL(health_cmd);
 DKR_SPECIAL(no_healthcheck);
 
 /* Expose one port of the container. If host_port is not NULL, also publish it at that
- * port of the host. If host_port is "", the engine chooses a port. spec.c uses this,
- * too. */
+ * port of the host. If host_port is "", the engine chooses a port. */
 void dkr_fields_publish(struct dkr_fields *f,
                         uint16_t container_port,
                         const char *protocol,

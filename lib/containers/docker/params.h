@@ -1,28 +1,27 @@
-/* Translates docker command line options (the "parameters" of a container) into fields of
- * the Engine API.
+/* Parses docker command line options (the "parameters" of a container) into its
+ * description. This is the only parser that containerizers use.
  *
  * The table in params.c lists all options. A key that is not in the table is an error and
  * is never ignored, because a user who asks for a limit must not get a container without
  * the limit. Keys may have leading dashes. Pure. */
-#ifndef DKR_SETTINGS_PARAMS_H
-#define DKR_SETTINGS_PARAMS_H
+#ifndef DKR_PARAMS_H
+#define DKR_PARAMS_H
 
 #include <muster/task.h>
 
-#include "fields.h"
+#include "description.h"
 
 struct dkr_params_target {
-    struct dkr_fields *fields;
+    struct dkr_description *description;
     /* The network mode of the container. Options that apply to the container's endpoint
      * in a network, such as an alias, need this name. */
     const char *network;
     unsigned api_version; /* 141 is 1.41 */
-    /* Parameters that have no effect here. The caller releases the list. */
-    struct mu_strings ignored;
+    /* Private: the current parameter has a value that only an engine can honour. */
+    bool needs_engine;
 };
 
-/* Apply the parameters in order. After a failure the fields are incomplete: release
- * them. */
+/* Apply the parameters in order. After a failure, the description is incomplete. */
 MU_NODISCARD int dkr_params_apply(const struct mu_pairs *list,
                                   struct dkr_params_target *target,
                                   struct mu_error *err);

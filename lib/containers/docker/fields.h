@@ -1,5 +1,5 @@
-/* A list of assignments that describes the JSON body of a "create container" call. spec.c
- * and params.c write the list, and codec_requests.c turns it into JSON.
+/* A list of assignments that describes the JSON body of a "create container" call. The
+ * Docker containerizer turns it into JSON.
  *
  * A path is a chain of member names with dots, from the top of the body. Three segments
  * are special: "+" appends to an array, "$" is the array's last element, and "*" is the
@@ -12,8 +12,8 @@
  *
  * If two assignments have the same path without special segments, the later assignment
  * wins. The list owns its strings. Loop thread. */
-#ifndef DKR_SETTINGS_FIELDS_H
-#define DKR_SETTINGS_FIELDS_H
+#ifndef DKR_FIELDS_H
+#define DKR_FIELDS_H
 
 #include <muster/abi.h>
 
@@ -51,6 +51,8 @@ void dkr_fields_int(struct dkr_fields *f, const char *path, int64_t number);
 void dkr_fields_bool(struct dkr_fields *f, const char *path, bool value);
 void dkr_fields_empty(struct dkr_fields *f, const char *path, const char *key);
 
+/* Append the assignments of src to dst, and leave src empty. */
+void dkr_fields_move(struct dkr_fields *dst, struct dkr_fields *src);
 /* Remove all assignments at path or below it. */
 void dkr_fields_unset(struct dkr_fields *f, const char *path);
 /* Return the last assignment of exactly this path, or NULL. */

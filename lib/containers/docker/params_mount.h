@@ -1,6 +1,6 @@
 /* The docker command line option `mount`. Pure. */
-#ifndef DKR_SETTINGS_PARAMS_MOUNT_H
-#define DKR_SETTINGS_PARAMS_MOUNT_H
+#ifndef DKR_PARAMS_MOUNT_H
+#define DKR_PARAMS_MOUNT_H
 
 #include "params_special.h"
 

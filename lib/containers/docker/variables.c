@@ -48,27 +48,26 @@ fill_references(const struct mu_pairs *variables, char **text, struct mu_error *
     return 0;
 }
 
-static bool takes_variables(const struct mu_task_info *task,
-                            const struct dkr_field *field)
+static bool is_secret(const struct mu_task_info *task, const char *entry)
 {
-    if (dkr_equal(field->path, "Env.+")) {
-        mu_auto_free char *name = plug_copy(field->text, strcspn(field->text, "="));
-        return mu_pairs_get(&task->secret_env, name) == NULL;
-    }
-    return dkr_equal(field->path, "Cmd.+");
+    mu_auto_free char *name = plug_copy(entry, strcspn(entry, "="));
+    return mu_pairs_get(&task->secret_env, name) != NULL;
 }
 
 int dkr_variables_fill(const struct mu_container_spec *spec,
-                       struct dkr_fields *fields,
+                       struct dkr_description *d,
                        struct mu_error *err)
 {
     struct mu_pairs variables = {0};
     int rc = 0;
     collect_variables(spec, &variables);
-    for (size_t i = 0; variables.count > 0 && i < fields->count && rc == 0; i++) {
-        if (takes_variables(spec->task, &fields->v[i])) {
-            rc = fill_references(&variables, &fields->v[i].text, err);
+    for (size_t i = 0; variables.count > 0 && i < d->env.count && rc == 0; i++) {
+        if (!is_secret(spec->task, d->env.v[i])) {
+            rc = fill_references(&variables, &d->env.v[i], err);
         }
+    }
+    for (size_t i = 0; variables.count > 0 && i < d->args.count && rc == 0; i++) {
+        rc = fill_references(&variables, &d->args.v[i], err);
     }
     mu_pairs_release(&variables);
     return rc;
@@ -87,7 +86,7 @@ const char *dkr_variables_hide(const struct mu_task_info *task, const char *erro
     if (strstr(error, option) == NULL) {
         return error;
     }
-    return "the container cannot start, and the engine's error may quote a stored "
+    return "the container cannot start, and the runtime's error may quote a stored "
            "variable. If the image has no entrypoint, begin 'command' with the "
            "executable";
 }

@@ -14,7 +14,7 @@
  * value. */
 struct mount {
     const char *type, *source, *target, *propagation, *consistency, *driver;
-    bool read_only, no_copy;
+    bool read_only, no_copy, has_repeatable;
     int64_t tmpfs_size, tmpfs_mode; /* -1: not given */
 };
 
@@ -86,6 +86,7 @@ set_member(struct mount *m, const char *name, const char *value, struct mu_error
     }
     /* write_repeatable() reads these in the second pass. */
     if (is_repeatable(name)) {
+        m->has_repeatable = true;
         return 0;
     }
     return mu_fail(err, MU_E_INVALID, "'%s' is not known", name);
@@ -108,6 +109,29 @@ static int check(const struct mount *m, struct mu_error *err)
         return mu_fail(err, MU_E_INVALID, "a bind mount needs a source");
     }
     return 0;
+}
+
+/* Returns false if only an engine can make this mount. */
+static bool describe_mount(struct dkr_description *d, const struct mount *m)
+{
+    bool is_bind = dkr_equal(m->type, "bind"), is_tmpfs = dkr_equal(m->type, "tmpfs");
+    bool is_volume = dkr_equal(m->type, "volume");
+    bool has_tmpfs_options = m->tmpfs_size >= 0 || m->tmpfs_mode >= 0;
+    if (m->propagation != NULL || m->consistency != NULL || m->driver != NULL ||
+        m->has_repeatable || (m->no_copy && !is_volume) ||
+        (has_tmpfs_options && !is_tmpfs) ||
+        (is_bind ? m->source[0] != '/' : m->source != NULL || !(is_tmpfs || is_volume))) {
+        return false;
+    }
+    enum dkr_mount_kind kind = is_tmpfs ? DKR_MOUNT_TMPFS : DKR_MOUNT_ANONYMOUS;
+    struct dkr_mount *typed = dkr_description_add_mount(
+        d, is_bind ? DKR_MOUNT_BIND : kind, m->source, m->target);
+    typed->is_long_form = true;
+    typed->is_read_only = m->read_only;
+    typed->is_seeded = is_volume && !m->no_copy;
+    typed->tmpfs_bytes = (struct dkr_number){m->tmpfs_size >= 0, m->tmpfs_size};
+    typed->tmpfs_mode = (struct dkr_number){m->tmpfs_mode >= 0, m->tmpfs_mode};
+    return true;
 }
 
 static void write_mount(struct dkr_fields *f, const struct mount *m)
@@ -200,7 +224,7 @@ static int each_member(struct dkr_params_target *t,
         if (!only_repeatable) {
             rc = set_member(m, name, value, err);
         } else if (is_repeatable(name)) {
-            rc = write_repeatable(t->fields, name, value, err);
+            rc = write_repeatable(&t->description->engine_fields, name, value, err);
         }
     }
     return rc;
@@ -218,8 +242,9 @@ DKR_SPECIAL(mount)
     if (rc == 0) {
         rc = check(&m, err);
     }
-    if (rc == 0) {
-        write_mount(t->fields, &m);
+    if (rc == 0 && !describe_mount(t->description, &m)) {
+        t->needs_engine = true;
+        write_mount(&t->description->engine_fields, &m);
         rc = each_member(t, &m, second, true, err);
     }
     free(second);

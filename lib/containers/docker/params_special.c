@@ -20,7 +20,8 @@ DKR_SPECIAL(env)
     if (equals == NULL || equals == value) {
         return mu_fail(err, MU_E_INVALID, "'%s' is not NAME=value", value);
     }
-    dkr_fields_string(t->fields, path, NULL, value);
+    (void)path;
+    mu_strings_add(&t->description->env, value);
     return 0;
 }
 
@@ -32,17 +33,9 @@ DKR_SPECIAL(label)
         return mu_fail(err, MU_E_INVALID, "'%s' is not key=value", value);
     }
     char *key = plug_copy(value, len);
-    dkr_fields_string(t->fields, path, key, value[len] == '=' ? value + len + 1 : "");
+    dkr_fields_string(&t->description->engine_fields, path, key,
+                      value[len] == '=' ? value + len + 1 : "");
     free(key);
-    return 0;
-}
-
-/* The parameter replaces the entrypoint that spec.c has set for a shell command. */
-DKR_SPECIAL(entrypoint)
-{
-    (void)err;
-    dkr_fields_unset(t->fields, path);
-    dkr_fields_string(t->fields, "Entrypoint.+", NULL, value);
     return 0;
 }
 
@@ -51,10 +44,11 @@ DKR_SPECIAL(mac_address)
     (void)err;
     if (t->api_version >= 144) {
         /* Engines with API 1.44 or newer do not read the top-level field. */
-        dkr_fields_string(t->fields, "NetworkingConfig.EndpointsConfig.*.MacAddress",
-                          t->network, value);
+        dkr_fields_string(&t->description->engine_fields,
+                          "NetworkingConfig.EndpointsConfig.*.MacAddress", t->network,
+                          value);
     } else {
-        dkr_fields_string(t->fields, path, NULL, value);
+        dkr_fields_string(&t->description->engine_fields, path, NULL, value);
     }
     return 0;
 }
@@ -84,7 +78,8 @@ DKR_SPECIAL(expose)
         return rc;
     }
     for (unsigned port = range.first; port <= range.last; port++) {
-        dkr_fields_publish(t->fields, (uint16_t)port, range.protocol, NULL, NULL);
+        dkr_fields_publish(&t->description->engine_fields, (uint16_t)port, range.protocol,
+                           NULL, NULL);
     }
     return 0;
 }
@@ -155,8 +150,8 @@ static int publish(struct dkr_params_target *t,
         if (is_fixed) {
             (void)snprintf(host_port, sizeof(host_port), "%u", outside.first + i);
         }
-        dkr_fields_publish(t->fields, (uint16_t)(inside.first + i), inside.protocol, ip,
-                           host_port);
+        dkr_fields_publish(&t->description->engine_fields, (uint16_t)(inside.first + i),
+                           inside.protocol, ip, host_port);
     }
     return 0;
 }
@@ -174,17 +169,54 @@ DKR_SPECIAL(publish)
     return rc;
 }
 
+/* Return true if `known` has each of the options, which have commas between them. An
+ * option with a value counts as "NAME=". */
+static bool has_only(const char *options, const char *known)
+{
+    for (const char *at = options; *at != '\0'; at += strspn(at, ",")) {
+        size_t len = strcspn(at, ",=");
+        mu_auto_free char *word = plug_format(" %.*s ", (int)len + (at[len] == '='), at);
+        if (strstr(known, word) == NULL || strchr(word + 1, ' ')[1] != '\0') {
+            return false;
+        }
+        at += strcspn(at, ",");
+    }
+    return true;
+}
+
+static bool has_read_only_option(const char *options)
+{
+    mu_auto_free char *list = plug_format(",%s,", options);
+    return strstr(list, ",ro,") != NULL;
+}
+
 /* --volume [HOST_PATH:]CONTAINER_PATH[:OPTIONS] */
 DKR_SPECIAL(volume)
 {
     if (*value == '\0') {
         return mu_fail(err, MU_E_INVALID, "it names no path");
     }
-    if (strchr(value, ':') == NULL) { /* an anonymous volume */
-        dkr_fields_empty(t->fields, "Volumes.*", value);
-    } else {
-        dkr_fields_string(t->fields, path, NULL, value);
+    if (strchr(value, ':') == NULL) {
+        dkr_description_add_mount(t->description, DKR_MOUNT_ANONYMOUS, NULL, value)
+            ->is_seeded = true;
+        return 0;
     }
+    mu_auto_free char *copy = plug_strdup(value);
+    char *options = copy;
+    const char *source = dkr_cut(&options, ":");
+    const char *target = dkr_cut(&options, ":");
+    /* Native hosts use no SELinux labels, and the last three options are for macOS. */
+    if (source[0] != '/' || target[0] != '/' ||
+        (options != NULL &&
+         !has_only(options, " ro rw rprivate z Z cached delegated consistent "))) {
+        t->needs_engine = true;
+        dkr_fields_string(&t->description->engine_fields, path, NULL, value);
+        return 0;
+    }
+    struct dkr_mount *m =
+        dkr_description_add_mount(t->description, DKR_MOUNT_BIND, source, target);
+    m->options = plug_strdup(options);
+    m->is_read_only = options != NULL && has_read_only_option(options);
     return 0;
 }
 
@@ -192,12 +224,18 @@ DKR_SPECIAL(volume)
 DKR_SPECIAL(tmpfs)
 {
     size_t len = strcspn(value, ":");
+    (void)path;
     if (len == 0) {
         return mu_fail(err, MU_E_INVALID, "it names no path");
     }
-    char *target = plug_copy(value, len);
-    dkr_fields_string(t->fields, path, target, value[len] == ':' ? value + len + 1 : "");
-    free(target);
+    mu_auto_free char *target = plug_copy(value, len);
+    struct dkr_mount *m =
+        dkr_description_add_mount(t->description, DKR_MOUNT_TMPFS, NULL, target);
+    m->options = plug_strdup(value[len] == ':' ? value + len + 1 : "");
+    m->is_read_only = has_read_only_option(m->options);
+    t->needs_engine = !has_only(m->options, " ro rw exec noexec suid nosuid dev nodev"
+                                            " defaults atime noatime relatime size= mode="
+                                            " uid= gid= nr_inodes= nr_blocks= ");
     return 0;
 }
 
@@ -210,7 +248,7 @@ DKR_SPECIAL(endpoint)
                        "it needs a user-defined network, but the network is '%s'",
                        t->network);
     }
-    dkr_fields_string(t->fields, path, t->network, value);
+    dkr_fields_string(&t->description->engine_fields, path, t->network, value);
     return 0;
 }
 
@@ -220,10 +258,11 @@ DKR_SPECIAL(link)
 {
     (void)err;
     if (dkr_network_is_user_defined(t->network)) {
-        dkr_fields_string(t->fields, "NetworkingConfig.EndpointsConfig.*.Links.+",
-                          t->network, value);
+        dkr_fields_string(&t->description->engine_fields,
+                          "NetworkingConfig.EndpointsConfig.*.Links.+", t->network,
+                          value);
     } else {
-        dkr_fields_string(t->fields, path, NULL, value);
+        dkr_fields_string(&t->description->engine_fields, path, NULL, value);
     }
     return 0;
 }
@@ -241,9 +280,10 @@ DKR_SPECIAL(cpus)
     }
     /* The engine refuses a quota and NanoCpus together. The user's parameter replaces the
      * quota that Muster has set. */
-    dkr_fields_unset(t->fields, "HostConfig.CpuQuota");
-    dkr_fields_unset(t->fields, "HostConfig.CpuPeriod");
-    dkr_fields_int(t->fields, path, milli * 1000000);
+    struct dkr_limits *limits = &t->description->limits;
+    limits->cpu_quota_us = limits->cpu_period_us = (struct dkr_number){0};
+    limits->nano_cpus = dkr_number_of(milli * 1000000);
+    (void)path;
     return 0;
 }
 
@@ -269,9 +309,8 @@ DKR_SPECIAL(ulimit)
         return rc;
     }
     char *name = plug_copy(value, (size_t)(equals - value));
-    dkr_fields_string(t->fields, path, NULL, name);
-    dkr_fields_int(t->fields, "HostConfig.Ulimits.$.Soft", soft);
-    dkr_fields_int(t->fields, "HostConfig.Ulimits.$.Hard", hard);
+    (void)path;
+    dkr_description_add_ulimit(t->description, name, soft, hard);
     free(name);
     return 0;
 }
@@ -299,11 +338,13 @@ DKR_SPECIAL(device)
     if (*outside == '\0' || *inside == '\0' || !is_permissions(rights)) {
         rc = mu_fail(err, MU_E_INVALID, "'%s' is not device:path:permissions", value);
     } else {
-        dkr_fields_string(t->fields, "HostConfig.Devices.+.PathOnHost", NULL, outside);
-        dkr_fields_string(t->fields, "HostConfig.Devices.$.PathInContainer", NULL,
-                          inside);
-        dkr_fields_string(t->fields, "HostConfig.Devices.$.CgroupPermissions", NULL,
-                          rights);
+        struct dkr_description *d = t->description;
+        d->devices =
+            plug_grow(d->devices, d->device_count, &d->device_cap, sizeof(*d->devices));
+        d->devices[d->device_count++] = (struct dkr_device){
+            plug_strdup(outside), plug_strdup(inside), plug_strdup(rights)};
+        /* Any other source names a device that the engine finds through CDI. */
+        t->needs_engine = outside[0] != '/';
     }
     free(copy);
     return rc;
@@ -363,7 +404,7 @@ DKR_SPECIAL(device_rate)
         rc = dkr_parse_size(rest, &rate, err);
     }
     if (rc == 0) {
-        add_throttle(t->fields, path, device, rate);
+        add_throttle(&t->description->engine_fields, path, device, rate);
     }
     free(device);
     return rc;
@@ -380,7 +421,7 @@ DKR_SPECIAL(device_iops)
         rc = dkr_parse_int(rest, &rate, err);
     }
     if (rc == 0) {
-        add_throttle(t->fields, path, device, rate);
+        add_throttle(&t->description->engine_fields, path, device, rate);
     }
     free(device);
     return rc;
@@ -398,8 +439,10 @@ DKR_SPECIAL(device_weight)
         rc = dkr_parse_int(rest, &weight, err);
     }
     if (rc == 0) {
-        dkr_fields_string(t->fields, "HostConfig.BlkioWeightDevice.+.Path", NULL, device);
-        dkr_fields_int(t->fields, "HostConfig.BlkioWeightDevice.$.Weight", weight);
+        dkr_fields_string(&t->description->engine_fields,
+                          "HostConfig.BlkioWeightDevice.+.Path", NULL, device);
+        dkr_fields_int(&t->description->engine_fields,
+                       "HostConfig.BlkioWeightDevice.$.Weight", weight);
     }
     free(device);
     return rc;
@@ -413,12 +456,13 @@ DKR_SPECIAL(gpus)
     (void)path;
     if (dkr_starts_with(value, "device=")) {
         char *list = plug_strdup(value + strlen("device="));
-        dkr_fields_string(t->fields, "HostConfig.DeviceRequests.+.Driver", NULL, "");
+        dkr_fields_string(&t->description->engine_fields,
+                          "HostConfig.DeviceRequests.+.Driver", NULL, "");
         char *rest = list;
         while (rest != NULL) {
             const char *id = dkr_cut(&rest, ",");
-            dkr_fields_string(t->fields, "HostConfig.DeviceRequests.$.DeviceIDs.+", NULL,
-                              id);
+            dkr_fields_string(&t->description->engine_fields,
+                              "HostConfig.DeviceRequests.$.DeviceIDs.+", NULL, id);
         }
         free(list);
     } else {
@@ -428,11 +472,33 @@ DKR_SPECIAL(gpus)
                 return rc;
             }
         }
-        dkr_fields_int(t->fields, "HostConfig.DeviceRequests.+.Count", count);
+        dkr_fields_int(&t->description->engine_fields,
+                       "HostConfig.DeviceRequests.+.Count", count);
     }
-    dkr_fields_string(t->fields, "HostConfig.DeviceRequests.$.Capabilities.+.+", NULL,
-                      "gpu");
+    dkr_fields_string(&t->description->engine_fields,
+                      "HostConfig.DeviceRequests.$.Capabilities.+.+", NULL, "gpu");
     return 0;
+}
+
+/* Returns false if only an engine knows the option. It is "NAME", "NAME=VALUE" or, in an
+ * older form, "NAME:VALUE". */
+static bool read_security_option(const char *option, struct dkr_security *out)
+{
+    size_t len = strcspn(option, strchr(option, '=') != NULL ? "=" : ":");
+    mu_auto_free char *name = plug_copy(option, len);
+    const char *value = option + len + (option[len] != '\0');
+    if (dkr_equal(name, "no-new-privileges")) {
+        return dkr_parse_bool(value, &out->no_new_privileges, NULL) == 0;
+    }
+    if (dkr_equal(name, "seccomp")) {
+        out->lacks_seccomp = dkr_equal(value, "unconfined");
+        return out->lacks_seccomp || dkr_equal(value, "builtin");
+    }
+    if (dkr_equal(name, "apparmor")) {
+        out->lacks_apparmor = dkr_equal(value, "unconfined");
+        return out->lacks_apparmor || dkr_equal(value, "docker-default");
+    }
+    return dkr_equal(name, "label") && dkr_equal(value, "disable");
 }
 
 DKR_SPECIAL(security_opt)
@@ -444,7 +510,9 @@ DKR_SPECIAL(security_opt)
         return mu_fail(err, MU_E_INVALID,
                        "a seccomp profile must be given as its JSON text, not as a file");
     }
-    dkr_fields_string(t->fields, path, NULL, value);
+    (void)path;
+    mu_strings_add(&t->description->security_options, value);
+    t->needs_engine = !read_security_option(value, &t->description->security);
     return 0;
 }
 
@@ -453,9 +521,10 @@ DKR_SPECIAL(security_opt)
 DKR_SPECIAL(health_cmd)
 {
     (void)err;
-    dkr_fields_unset(t->fields, path);
-    dkr_fields_string(t->fields, "Healthcheck.Test.+", NULL, "CMD-SHELL");
-    dkr_fields_string(t->fields, "Healthcheck.Test.+", NULL, value);
+    dkr_fields_unset(&t->description->engine_fields, path);
+    dkr_fields_string(&t->description->engine_fields, "Healthcheck.Test.+", NULL,
+                      "CMD-SHELL");
+    dkr_fields_string(&t->description->engine_fields, "Healthcheck.Test.+", NULL, value);
     return 0;
 }
 
@@ -465,8 +534,9 @@ DKR_SPECIAL(no_healthcheck)
     bool on = false;
     int rc = dkr_parse_bool(value, &on, err);
     if (rc == 0 && on) {
-        dkr_fields_unset(t->fields, path);
-        dkr_fields_string(t->fields, "Healthcheck.Test.+", NULL, "NONE");
+        dkr_fields_unset(&t->description->engine_fields, path);
+        dkr_fields_string(&t->description->engine_fields, "Healthcheck.Test.+", NULL,
+                          "NONE");
     }
     return rc;
 }

@@ -2,8 +2,8 @@
  *
  * Pure. Errors name the wrong text, but not the parameter. The caller adds the
  * parameter's name. */
-#ifndef DKR_SETTINGS_VALUES_H
-#define DKR_SETTINGS_VALUES_H
+#ifndef DKR_VALUES_H
+#define DKR_VALUES_H
 
 #include <muster/error.h>
 
