@@ -140,7 +140,7 @@ def upgraded_projects(reruns):
         yield c, ordinary, corrected, scripts
 
 
-def projects_of_0_4_pass_an_upgrade():
+def projects_pass_an_upgrade():
     with upgraded_projects(reruns=True) as (c, ordinary, corrected, scripts):
         check(diff(corrected) == diff(scripts) == 0, "no service needs a correction", corrected.said, scripts.said)
         ordinary.write(".env", "RELEASE=2\n")
@@ -164,4 +164,4 @@ def projects_of_0_3_get_their_corrections():
 
 
 if __name__ == "__main__":
-    cluster.main(projects_of_0_4_pass_an_upgrade, projects_of_0_3_get_their_corrections)
+    cluster.main(projects_pass_an_upgrade, projects_of_0_3_get_their_corrections)

@@ -4,6 +4,7 @@
 #     args     the script's arguments
 #     servers  the number of ZooKeeper servers. Only tests that disturb ZooKeeper get three, which take four times the processor time of one
 #     release  a commit. The script finds its `muster` in MUSTER_TEST_OLD_BINARY
+#     long_release  the same, for a script whose short form does not use that version. Only the long form builds it
 #     env      more variables
 scripts = [
     ['access', 300, 'root docker'],
@@ -50,7 +51,8 @@ scripts = [
     ['compose_ready_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
-    ['compose_upgrade', 1200, 'root docker', {'args': ['projects_of_0_4_pass_an_upgrade'], 'release': 'afe6d770'}],
+    ['compose_upgrade', 1200, 'root docker', {'args': ['projects_pass_an_upgrade'], 'release': '218d0b51'}],
+    ['compose_upgrade_0_4', 1200, 'root docker long', {'script': 'compose_upgrade', 'args': ['projects_pass_an_upgrade'], 'release': 'afe6d770'}],
     ['compose_upgrade_0_3', 1200, 'root docker long', {'script': 'compose_upgrade', 'args': ['projects_of_0_3_get_their_corrections'], 'release': '4e893318'}],
     ['compose_verbs', 900, 'root docker compose_peer'],
     ['compose_volumes', 300, 'root'],
@@ -64,10 +66,10 @@ scripts = [
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
     ['workflow_story', 600, 'root docker'],
     ['teams', 200, 'root'],
-    ['data_guards', 900, 'root docker', {'release': 'afe6d770'}],
-    ['manual_settings', 900, 'root docker', {'release': 'afe6d770'}],
+    ['data_guards', 900, 'root docker', {'long_release': 'afe6d770'}],
+    ['manual_settings', 900, 'root docker', {'long_release': 'afe6d770'}],
     ['deployers', 600, 'root docker'],
-    ['deploying_machines', 900, 'root docker', {'release': 'afe6d770'}],
+    ['deploying_machines', 900, 'root docker', {'long_release': 'afe6d770'}],
     ['deploy_guides', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
     ['docker_and_native', 600, 'root docker docker_28'],
@@ -192,8 +194,10 @@ scripts = [
     ['refusals', 600, 'root docker'],
     ['release_0_2', 1200, 'root zookeeper long', {'release': '22b7807b'}],
     ['release_0_3', 1200, 'root zookeeper long', {'script': 'mixed_team', 'release': '4e893318'}],
-    ['release_0_4', 1200, 'root zookeeper', {'script': 'mixed_team', 'release': 'afe6d770'}],
+    ['release_0_4', 1200, 'root zookeeper long', {'script': 'mixed_team', 'release': 'afe6d770'}],
     ['release_0_4_data', 300, 'root docker', {'script': '../stored/projects'}],
+    ['release_0_5', 1200, 'root zookeeper', {'script': 'mixed_team', 'release': '218d0b51'}],
+    ['release_0_5_data', 300, 'root docker', {'script': '../stored/releases'}],
     ['release_story', 600, 'root docker zookeeper'],
     ['releases', 300, ''],
     ['reloading', 300, ''],
@@ -220,7 +224,7 @@ scripts = [
     ['small_core', 600, 'root'],
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
-    ['staged_files', 600, 'root docker', {'release': 'afe6d770'}],
+    ['staged_files', 600, 'root docker', {'long_release': 'afe6d770'}],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
     ['story', 600, 'root docker docker_28'],
     ['postgres_archive', 3000, 'root docker long', {'script': '../package/postgres_archive', 'downloads': true}],
@@ -253,7 +257,7 @@ scripts = [
     ['gateway_visitors', 300, 'root debian_13'],
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
-    ['whole_releases', 900, 'root docker', {'release': 'afe6d770'}],
+    ['whole_releases', 900, 'root docker', {'long_release': 'afe6d770'}],
     ['without_apt', 3600, 'root docker long', {'script': '../platforms/without_apt', 'downloads': true}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
@@ -341,6 +345,9 @@ foreach row : scripts
         # Meson names this build's libraries in LD_LIBRARY_PATH, and the older programs would load them instead of their own.
         command = ['sh', '-c', 'unset LD_LIBRARY_PATH && MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && shift 2 && exec "$@"',
             files('released'), meson.project_build_root(), options['release'], command]
+    elif 'long_release' in options
+        command = ['sh', '-c', 'unset LD_LIBRARY_PATH; old=/not-built; [ -n "$TEST_SHORT" ] || old=$("$0" "$1" "$2") || exit; shift 2; MUSTER_TEST_OLD_BINARY=$old exec "$@"',
+            files('released'), meson.project_build_root(), options['long_release'], command]
     endif
     if 'zookeeper' in suites
         command = ['root' in suites ? [] : '--anywhere', options.get('servers', '1'), command]

@@ -1,4 +1,4 @@
-"""Masters, agents, commands and plugins of version 0.3.0 or 0.4.0 beside the current ones. Either version may lead.
+"""Masters, agents, commands and plugins of a version from 0.3.0 on beside the current ones. Either version may lead.
 
 Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import json
@@ -18,7 +18,7 @@ from people_kit import CLOSED, token, wait_loaded
 from upgrade_kit import DATABASE, SLEEP, OldCluster, run
 
 OLD_VERSION = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([versions.OLD, "--version"], text=True))[0]
-OLD_ABI = {"0.3.0": "0.10", "0.4.0": "0.11"}[OLD_VERSION]
+OLD_ABI = {"0.3.0": "0.10", "0.4.0": "0.11", "0.5.0": "0.12"}[OLD_VERSION]
 SAVED = {**DATABASE, "instances": 1, "constraints": [["rack", "IS", "r1"]], "backup": {"to": "offsite", "method": "stop"}}
 
 

@@ -20,7 +20,7 @@ from drill_plan import HOST, HOSTS, SIGNALS
 from drill_rules import Cause, Clock, Status
 from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, rent, sign_in
 
-OLD_RELEASE = "afe6d770"
+OLD_RELEASE = "218d0b51"
 DISK = "5g"  # pushed images leave 2 GB free, and each restore keeps the old data
 FLOATING_IP = "10.0.0.100"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
