@@ -54,6 +54,10 @@ def check_clean(c):
     wait(lambda: not list((store_of(c) / "work").iterdir()), "nothing is left of the pulls")
 
 
+def stored(c):
+    return {name for name in ("used", "kept", "old") for layer in (store_of(c) / "layers").iterdir() if (layer / name).exists()}
+
+
 def fetched_manifests(r):
     return re.findall(r'"GET /v2/\S+/manifests/(\S+) HTTP', (r.dir / "log").read_text())
 
@@ -240,10 +244,8 @@ def image_gc_removes_only_unused_images_that_are_not_excluded():
             for name in "kept", "old":
                 c.accepted("DELETE", f"/v2/apps/{name}")
                 c.wait_gone(name)
-            images = store_of(c) / "images"
-            wait(lambda: len(list(images.iterdir())) == 2, "the old image is removed")
-            left = {name for image in images.iterdir() for name in ("used", "kept", "old") if (image / "rootfs" / name).exists()}
-            check(left == {"used", "kept"}, "the used image and the excluded image stay", left)
+            wait(lambda: "old" not in stored(c), "the old image is removed")
+            check(stored(c) == {"used", "kept"}, "the used image and the excluded image stay", stored(c))
 
 
 def operators_can_remove_images():
@@ -263,10 +265,10 @@ def operators_can_remove_images():
                 members = {"prune_images": {"excluded_images": images}} if images else {}
                 status, _, answer = request(c.agent_port, "POST", "/api/v1", {"type": "PRUNE_IMAGES", **members})
                 check(status == 200, "PRUNE_IMAGES", status, answer)
-                images = (store_of(c) / "images").iterdir()
-                return {name for image in images for name in ("used", "kept", "old") if (image / "rootfs" / name).exists()}
+                return stored(c)
             check(prune("kept") == {"used", "kept"}, "the old image is removed")
             check(prune() == {"used"}, "images of containers stay")
+            check(run(c, "again", "used") == "from the image\n", "the layers that the images shared stay")
 
 
 def a_pull_onto_a_full_disk_fails_with_the_reason():

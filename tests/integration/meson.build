@@ -132,6 +132,7 @@ scripts = [
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
     ['hung_disk', 900, 'root zookeeper'],
+    ['image_layers', 300, 'root'],
     ['image_store', 300, 'root'],
     ['installed_engines', 300, ''],
     ['job_commands', 300, ''],

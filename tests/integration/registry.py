@@ -125,7 +125,7 @@ def zstd(data):
 
 
 # For each form of a layer: the end of its media type, and how to pack it. zstd:chunked has many frames, and a table in one that readers skip.
-PACKERS = {"plain": ("", bytes), "gzip": ("+gzip", lambda data: gzip.compress(data, 1)), "zstd": ("+zstd", zstd),
+PACKERS = {"plain": ("", bytes), "gzip": ("+gzip", lambda data: gzip.compress(data, 1, mtime=0)), "zstd": ("+zstd", zstd),
            "chunked": ("+zstd", lambda data: zstd(data[:700]) + zstd(data[700:]) + b"\x50\x2a\x4d\x18\x02\0\0\0{}")}
 
 

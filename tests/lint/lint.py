@@ -118,7 +118,7 @@ ARROWS = {
     "plugins/election/zk": "kit peers zk",
     "plugins/registry/zk": "kit zk",
     "plugins/registry/replicated_log": "kit peers zk uv.h",
-    "plugins/containerizer/mesos": "kit apps containers services/traffic uv.h seccomp.h",
+    "plugins/containerizer/mesos": "kit apps containers credentials services/traffic views uv.h seccomp.h",
     "plugins/containerizer/docker": "kit apps containers views uv.h",
     "plugins/containerizer/external": "kit containers uv.h",
     "plugins/extension/fetcher/program": "base kit system curl/",  # a program, and no plugin

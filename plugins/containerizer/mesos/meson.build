@@ -1,7 +1,7 @@
 # The supervisor, built as build/muster-container by the top-level meson.build. It depends only on libc. It is linked
 # statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
 muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/engine_test.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inherited.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
-    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/volumes.c', 'helper/wire.c')
+    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/unpack.c', 'helper/volumes.c', 'helper/wire.c')
 foreach list : is_batched ? ['muster_container_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
@@ -40,6 +40,8 @@ native_sources = native_shared_sources + files(
     'images/collector.c',
     'images/head.c',
     'images/images.c',
+    'images/layers.c',
+    'images/layout.c',
     'images/name.c',
     'images/pull.c',
     'images/shelf.c',
@@ -62,7 +64,7 @@ native_sources = native_shared_sources + files(
     'user.c',
 )
 native_dep = declare_dependency(include_directories: '.', compile_args: '-DNAT_LIBEXECDIR="@0@"'.format(libexecdir))
-native_deps = [dep_images, dep_common, dep_jansson, dep_uv, native_dep]
+native_deps = [dep_images, dep_common, dep_jansson, dep_uv, native_dep, declare_dependency(link_with: mu_credentials)]
 if dep_seccomp.found()
     native_deps += [dep_seccomp, declare_dependency(compile_args: '-DNAT_HAS_SECCOMP')]
 else

@@ -183,7 +183,8 @@ static void damaged_json_is_refused(void **state)
         assert_true(nat_decode_index(indexes[i], strlen(indexes[i]), digest, NULL) < 0);
     }
     static const char good[] = "{\"config\":{\"digest\":\"" DIGEST "\"}}";
-    assert_int_equal(nat_decode_manifest(good, strlen(good), digest, NULL), 0);
+    struct mu_strings blobs = {0};
+    assert_int_equal(nat_decode_manifest(good, strlen(good), digest, &blobs, NULL), 0);
     assert_string_equal(digest, D64);
 }
 

@@ -21,10 +21,12 @@
 #include "instance.h"
 
 #define A16 "aaaaaaaaaaaaaaaa"
+#define B16 "bbbbbbbbbbbbbbbb"
 #define C16 "cccccccccccccccc"
 /* The digest of the image's configuration. The scripts report the same digests for every
  * image name. */
 #define CONFIG C16 C16 C16 C16
+#define ARCHIVE B16 B16 B16 B16
 
 /* The shell function `step` records a call, and then fails or hangs if the test has asked
  * for that. A step that hangs has a child process, which must also end when the pull is
@@ -49,14 +51,19 @@ static const char skopeo[] =
     "  mkdir -p layout/blobs/sha256\n"
     "  echo '{\"manifests\":[{\"digest\":\"sha256:" A16 A16 A16 A16 "\"}]}' "
     ">layout/index.json\n"
-    "  echo '{\"config\":{\"digest\":\"sha256:" CONFIG "\"}}' "
+    "  echo '{\"config\":{\"digest\":\"sha256:" CONFIG "\"},"
+    "\"layers\":[{\"digest\":\"sha256:" ARCHIVE "\"}]}' "
     ">layout/blobs/sha256/" A16 A16 A16 A16 "\n"
-    "  echo '{\"config\":{\"Cmd\":[\"sh\"],\"User\":\"u\"}}' >layout/blobs/sha256/" CONFIG
+    "  echo '{\"config\":{\"Cmd\":[\"sh\"],\"User\":\"u\"},"
+    "\"rootfs\":{\"diff_ids\":[\"sha256:" ARCHIVE "\"]}}' >layout/blobs/sha256/" CONFIG
+    "\n"
+    "  [ -e layout/blobs/sha256/" ARCHIVE " ] || echo tar >layout/blobs/sha256/" ARCHIVE
     ";;\n"
     "esac\n";
 static const char umoci[] = "step unpack\n"
-                            "mkdir image/rootfs\n"
-                            "echo hello >image/rootfs/file\n";
+                            "for last; do :; done\n"
+                            "mkdir -p $last\n"
+                            "echo hello >$last/file\n";
 
 struct fixture {
     struct kit *k;
@@ -254,6 +261,13 @@ static void wait_for_clean_work(struct fixture *x)
     }
 }
 
+/* The store makes its changes in order, so the earlier ones are over after this use. */
+static void wait_for_idle_store(struct fixture *x)
+{
+    struct answer a;
+    get_now(x, "c1", &a);
+}
+
 static void wait_for_hang(struct fixture *x)
 {
     for (int i = 0; strchr(read_text(x, "pid"), '\n') == NULL; i++) {
@@ -277,7 +291,7 @@ static void an_image_is_pulled_once_and_shared(void **state)
     assert_string_equal(a.rootfs, b.rootfs);
     assert_string_equal(a.cmd, "sh");
     assert_string_equal(a.user, "u");
-    assert_non_null(strstr(a.rootfs, CONFIG "/rootfs"));
+    assert_non_null(strstr(a.rootfs, "/images/layers/"));
     mu_auto_free char *file = mu_xasprintf("%s/file", a.rootfs);
     assert_true(exists(file));
     assert_string_equal(take_log(x), "inspect copy unpack ");
@@ -510,71 +524,80 @@ static void an_excluded_tag_protects_the_image_that_was_pinned_for_it(void **sta
     mu_strings_release(&excluded);
 }
 
-static void deleted_files_are_pulled_again(void **state)
+/* The path of the image's directory, followed by `rest`. */
+static char *image_path(const struct fixture *x, const char *rest)
 {
-    struct fixture *x = *state;
-    struct answer a;
-    get_now(x, "c1", &a);
-    *strrchr(a.rootfs, '/') = '\0';
-    test_remove_tree(a.rootfs);
-    get_now(x, "c2", &a);
-    assert_true(exists(a.rootfs));
+    return mu_xasprintf("%s/images/images/" CONFIG "%s", x->work_dir, rest);
 }
 
-/* Delete a file or directory in the image's directory. */
-static void delete_part(const struct answer *a, const char *name)
-{
-    mu_auto_free char *image = mu_xstrdup(a->rootfs);
-    *strrchr(image, '/') = '\0';
-    mu_auto_free char *path = mu_xasprintf("%s/%s", image, name);
-    assert_int_equal(remove(path), 0);
-}
-
-/* Launch twice. Only the first launch may download the image. */
-static void assert_repaired_by_one_pull(struct fixture *x)
+/* Launch twice. Only the first launch may run programs. */
+static void assert_repaired_by(struct fixture *x, const char *steps)
 {
     struct answer a;
     (void)take_log(x);
     get_now(x, "c2", &a);
     get_now(x, "c3", &a);
-    assert_string_equal(take_log(x), "inspect copy unpack ");
+    assert_string_equal(take_log(x), steps);
     mu_auto_free char *file = mu_xasprintf("%s/file", a.rootfs);
     assert_true(exists(file));
     wait_for_clean_work(x);
 }
 
-static void a_half_deleted_image_is_replaced(void **state)
-{
-    struct fixture *x = *state;
-    struct answer a;
-    get_now(x, "c1", &a);
-    release(x, "c1");
-    delete_part(&a, "config.json");
-    delete_part(&a, "rootfs/file");
-    assert_repaired_by_one_pull(x);
-}
-
 static void a_repair_keeps_the_files_that_a_container_uses(void **state)
 {
+    static const char *const parts[] = {"/config.json", "/layers.json"};
     struct fixture *x = *state;
     struct answer a;
     struct stat before;
     struct stat after;
     get_now(x, "c1", &a);
     assert_int_equal(stat(a.rootfs, &before), 0);
-    delete_part(&a, "config.json");
-    assert_repaired_by_one_pull(x);
-    assert_int_equal(stat(a.rootfs, &after), 0);
-    assert_int_equal(after.st_ino, before.st_ino);
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        mu_auto_free char *path = image_path(x, parts[i]);
+        wait_for_idle_store(x);
+        assert_int_equal(remove(path), 0);
+        assert_repaired_by(x, "inspect copy ");
+        assert_int_equal(stat(a.rootfs, &after), 0);
+        assert_int_equal(after.st_ino, before.st_ino);
+    }
 }
 
-static void a_deleted_rootfs_is_pulled_again(void **state)
+/* The first copy skips the archive, because the image still lists it. */
+static void a_deleted_layer_is_pulled_again(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
     get_now(x, "c1", &a);
     test_remove_tree(a.rootfs);
-    assert_repaired_by_one_pull(x);
+    assert_repaired_by(x, "inspect copy copy unpack ");
+}
+
+static void an_image_of_version_0_5_is_used_without_a_pull(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a;
+    get_now(x, "c1", &a);
+    kit_close(x->k);
+    mu_auto_free char *rootfs = image_path(x, "/rootfs");
+    mu_auto_free char *list = image_path(x, "/layers.json");
+    assert_int_equal(rename(a.rootfs, rootfs), 0);
+    assert_int_equal(remove(list), 0);
+    begin(x);
+    recover(x);
+    (void)take_log(x);
+    get_now(x, "c1", &a);
+    assert_string_equal(a.rootfs, rootfs);
+    assert_string_equal(take_log(x), "");
+
+    /* A pull under another name adds the layers, and leaves the mounted files alone. */
+    (void)get(x, "c2", "other", false, NULL, &a);
+    kit_wait(x->k, &a.done);
+    assert_non_null(strstr(a.rootfs, "/images/layers/"));
+    assert_true(exists(rootfs));
+    release(x, "c1");
+    release(x, "c2");
+    prune(x, NULL);
+    assert_false(exists(rootfs) || exists(a.rootfs));
 }
 
 static void after_a_restart_containers_keep_their_images(void **state)
@@ -660,10 +683,9 @@ int main(void)
         TEST(a_wait_can_be_cancelled_at_every_moment),
         TEST(images_that_nobody_uses_can_be_removed),
         TEST(an_excluded_tag_protects_the_image_that_was_pinned_for_it),
-        TEST(deleted_files_are_pulled_again),
-        TEST(a_half_deleted_image_is_replaced),
         TEST(a_repair_keeps_the_files_that_a_container_uses),
-        TEST(a_deleted_rootfs_is_pulled_again),
+        TEST(a_deleted_layer_is_pulled_again),
+        TEST(an_image_of_version_0_5_is_used_without_a_pull),
         TEST(after_a_restart_containers_keep_their_images),
         TEST(a_stop_in_each_step_leaves_nothing_behind),
         TEST(leftovers_of_a_crash_are_not_taken_for_images),

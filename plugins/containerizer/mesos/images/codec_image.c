@@ -67,18 +67,52 @@ bool nat_digest_find(const char *text, char out[static NAT_DIGEST_SIZE])
 
 /* The digest becomes part of a path, so accept only "sha256:" and 64 hexadecimal
  * digits. */
-static int take_digest(const json_t *object,
+static int take_digest(const json_t *value,
                        const char *what,
                        char out[static NAT_DIGEST_SIZE],
                        struct mu_error *err)
 {
-    const char *digest = json_string_value(json_object_get(object, "digest"));
+    const char *digest = json_string_value(value);
     if (digest == NULL || strncmp(digest, PREFIX, strlen(PREFIX)) != 0 ||
         strlen(digest) != strlen(PREFIX) + NAT_DIGEST_SIZE - 1 ||
         !nat_digest_find(digest, out)) {
         return mu_fail(err, MU_E_INVALID, "%s names no SHA-256 digest", what);
     }
     return 0;
+}
+
+/* Add the digests of a list to *out. Each item is a digest, or an object with one. */
+static int take_digests(const json_t *list,
+                        const char *what,
+                        struct mu_strings *out,
+                        struct mu_error *err)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        char digest[NAT_DIGEST_SIZE];
+        if (take_digest(json_is_object(item) ? json_object_get(item, "digest") : item,
+                        what, digest, err) < 0) {
+            return MU_E_INVALID;
+        }
+        mu_strings_add(out, digest);
+    }
+    return 0;
+}
+
+static json_t *pack_digests(const struct mu_strings *digests)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < digests->count; i++) {
+        (void)json_array_append_new(list, json_sprintf(PREFIX "%s", digests->v[i]));
+    }
+    return list;
+}
+
+static char *dump_and_free(json_t *root)
+{
+    char *text = json_dumps(root, JSON_COMPACT);
+    json_decref(root);
+    return text;
 }
 
 int nat_decode_index(const char *text,
@@ -88,21 +122,122 @@ int nat_decode_index(const char *text,
 {
     static const char what[] = "the image's index";
     json_auto_t *root = load(text, len, what, err);
-    return root == NULL
-               ? MU_E_INVALID
-               : take_digest(json_array_get(json_object_get(root, "manifests"), 0), what,
-                             out, err);
+    const json_t *first = json_array_get(json_object_get(root, "manifests"), 0);
+    return root == NULL ? MU_E_INVALID
+                        : take_digest(json_object_get(first, "digest"), what, out, err);
 }
 
 int nat_decode_manifest(const char *text,
                         size_t len,
                         char out[static NAT_DIGEST_SIZE],
+                        struct mu_strings *out_blobs,
                         struct mu_error *err)
 {
     static const char what[] = "the image's manifest";
     json_auto_t *root = load(text, len, what, err);
-    return root == NULL ? MU_E_INVALID
-                        : take_digest(json_object_get(root, "config"), what, out, err);
+    if (root == NULL) {
+        return MU_E_INVALID;
+    }
+    if (json_integer_value(json_object_get(root, "schemaVersion")) == 1) {
+        return mu_fail(err, MU_E_UNSUPPORTED, "%s has schema version 1", what);
+    }
+    int rc = take_digest(json_object_get(json_object_get(root, "config"), "digest"), what,
+                         out, err);
+    if (rc == 0) {
+        rc = take_digests(json_object_get(root, "layers"), what, out_blobs, err);
+    }
+    if (rc < 0) {
+        mu_strings_release(out_blobs);
+    }
+    return rc;
+}
+
+int nat_decode_diff_ids(const char *text,
+                        size_t len,
+                        struct mu_strings *out,
+                        struct mu_error *err)
+{
+    static const char what[] = "the image's configuration";
+    json_auto_t *root = load(text, len, what, err);
+    const json_t *list = json_object_get(json_object_get(root, "rootfs"), "diff_ids");
+    int rc = root == NULL ? MU_E_INVALID : take_digests(list, what, out, err);
+    if (rc < 0) {
+        mu_strings_release(out);
+    }
+    return rc;
+}
+
+/* ---- an image for umoci ---- */
+
+static json_t *pack_blob(const struct nat_blob *blob)
+{
+    /* skopeo recognizes a compression by the content, so zstd stands for all others. */
+    static const char *const types[] = {
+        [NAT_BLOB_TAR] = "layer.v1.tar",          [NAT_BLOB_GZIP] = "layer.v1.tar+gzip",
+        [NAT_BLOB_OTHER] = "layer.v1.tar+zstd",   [NAT_BLOB_CONFIG] = "config.v1+json",
+        [NAT_BLOB_MANIFEST] = "manifest.v1+json",
+    };
+    return json_pack("{s:s+, s:s+, s:I}", "mediaType", "application/vnd.oci.image.",
+                     types[blob->type], "digest", PREFIX, blob->digest, "size",
+                     (json_int_t)blob->size_bytes);
+}
+
+char *nat_encode_config(const struct mu_strings *diff_ids)
+{
+    return dump_and_free(json_pack("{s:s, s:{s:s, s:o}}", "os", "linux", "rootfs", "type",
+                                   "layers", "diff_ids", pack_digests(diff_ids)));
+}
+
+char *nat_encode_manifest(const struct nat_blob *config,
+                          const struct nat_blob *archives,
+                          size_t count)
+{
+    json_t *layers = json_array();
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(layers, pack_blob(&archives[i]));
+    }
+    return dump_and_free(json_pack("{s:i, s:o, s:o}", "schemaVersion", 2, "config",
+                                   pack_blob(config), "layers", layers));
+}
+
+char *nat_encode_index(const struct nat_blob *manifest)
+{
+    json_t *entry = pack_blob(manifest);
+    (void)json_object_set_new(
+        entry, "annotations",
+        json_pack("{s:s}", "org.opencontainers.image.ref.name", "latest"));
+    return dump_and_free(
+        json_pack("{s:i, s:[o]}", "schemaVersion", 2, "manifests", entry));
+}
+
+/* ---- the store's list of layers ---- */
+
+char *nat_encode_layer_list(const struct nat_layer_list *list)
+{
+    return dump_and_free(json_pack("{s:o, s:o}", "layers", pack_digests(&list->keys),
+                                   "blobs", pack_digests(&list->blobs)));
+}
+
+int nat_decode_layer_list(const char *text,
+                          size_t len,
+                          struct nat_layer_list *out,
+                          struct mu_error *err)
+{
+    static const char what[] = "the image's " NAT_LAYER_LIST;
+    json_auto_t *root = load(text, len, what, err);
+    const json_t *keys = json_object_get(root, "layers");
+    if (json_array_size(keys) == 0) {
+        return mu_fail(err, MU_E_INVALID, "%s is damaged", what);
+    }
+    int rc = take_digests(keys, what, &out->keys, err);
+    return rc < 0 ? rc
+                  : take_digests(json_object_get(root, "blobs"), what, &out->blobs, err);
+}
+
+void nat_layer_list_release(struct nat_layer_list *list)
+{
+    mu_strings_release(&list->keys);
+    mu_strings_release(&list->blobs);
 }
 
 /* ---- the configuration ---- */

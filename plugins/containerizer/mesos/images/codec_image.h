@@ -1,6 +1,6 @@
 /* Reads the JSON of an image in the OCI format: which files it has, and how its
- * containers start. The JSON comes from a registry, so it is untrusted input. Does no
- * I/O. */
+ * containers start. It also writes the JSON that umoci and the store need. The JSON comes
+ * from a registry, so it is untrusted input. Does no I/O. */
 #ifndef NAT_IMAGES_CODEC_IMAGE_H
 #define NAT_IMAGES_CODEC_IMAGE_H
 
@@ -14,8 +14,9 @@
 bool nat_digest_find(const char *text, char out[static NAT_DIGEST_SIZE]);
 
 /* nat_decode_index() gets the digest of the manifest from index.json.
- * nat_decode_manifest() gets the digest of the configuration from the manifest. Both
- * return MU_E_INVALID on failure. */
+ * nat_decode_manifest() gets the digests of the configuration and of the archives from
+ * the manifest. Both return MU_E_INVALID on failure, or MU_E_UNSUPPORTED for a manifest
+ * in Docker's schema 1. */
 MU_NODISCARD int nat_decode_index(const char *text,
                                   size_t len,
                                   char out[static NAT_DIGEST_SIZE],
@@ -23,7 +24,49 @@ MU_NODISCARD int nat_decode_index(const char *text,
 MU_NODISCARD int nat_decode_manifest(const char *text,
                                      size_t len,
                                      char out[static NAT_DIGEST_SIZE],
+                                     struct mu_strings *out_blobs,
                                      struct mu_error *err);
+/* Get the digests of the uncompressed archives from the configuration. */
+MU_NODISCARD int nat_decode_diff_ids(const char *text,
+                                     size_t len,
+                                     struct mu_strings *out,
+                                     struct mu_error *err);
+
+/* A file in an OCI layout. */
+enum nat_blob_type {
+    NAT_BLOB_TAR,
+    NAT_BLOB_GZIP,
+    NAT_BLOB_OTHER, /* an archive with another compression */
+    NAT_BLOB_CONFIG,
+    NAT_BLOB_MANIFEST
+};
+struct nat_blob {
+    char digest[NAT_DIGEST_SIZE];
+    int64_t size_bytes;
+    enum nat_blob_type type;
+};
+
+/* The files of an image that has nothing but archives. The caller frees each text. */
+#define NAT_OCI_LAYOUT "{\"imageLayoutVersion\":\"1.0.0\"}"
+char *nat_encode_config(const struct mu_strings *diff_ids);
+char *nat_encode_manifest(const struct nat_blob *config,
+                          const struct nat_blob *archives,
+                          size_t count);
+char *nat_encode_index(const struct nat_blob *manifest);
+
+/* The file in which the store records the layers of an image. */
+#define NAT_LAYER_LIST "layers.json"
+struct nat_layer_list {      /* zeroed: empty */
+    struct mu_strings keys;  /* see layers.h; the lowest first */
+    struct mu_strings blobs; /* the digests of the downloaded archives */
+};
+char *nat_encode_layer_list(const struct nat_layer_list *list);
+/* Adds to *out, which the caller also releases after an error. */
+MU_NODISCARD int nat_decode_layer_list(const char *text,
+                                       size_t len,
+                                       struct nat_layer_list *out,
+                                       struct mu_error *err);
+void nat_layer_list_release(struct nat_layer_list *list);
 
 /* These return the value of the header Authorization, which the caller frees, or NULL.
  * They read the answer of a registry's token server, and an auth.json with one entry. */

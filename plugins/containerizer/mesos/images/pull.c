@@ -10,10 +10,14 @@
 #include <unistd.h>
 
 #include "containers/images/disk.h"
+#include "credentials/digest.h"
 #include "head.h"
+#include "helper/spec.h"
+#include "helper/unpack.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
+#include "layout.h"
 #include "tool.h"
 
 enum {
@@ -23,7 +27,7 @@ enum {
      * pull, because a large image may take hours. */
     STALL_MS = 600000,
     TEXT_SIZE = 1024,
-    ARGS_MAX = 16,
+    ARGS_MAX = 16 + NAT_LAYERS_MAX,
 };
 
 /* A pull fails when the free space on the disk falls below a reserve, so that one image
@@ -32,7 +36,22 @@ enum {
 #define RESERVE_SHARE 0.05
 #define RESERVE_BYTES_MAX (1024.0 * 1024 * 1024)
 
-enum step { PREPARE, ASK, COPY, READ, UNPACK, SYNC, SAVE, STEPS };
+enum step {
+    PREPARE,
+    ASK,
+    MARK,
+    COPY,
+    READ,
+    PROBE,
+    HOLD,
+    COMPARE,
+    SPLIT,
+    GZIP,
+    UNPACK,
+    SYNC,
+    SAVE,
+    STEPS
+};
 
 /* How skopeo reads a file of the images' folder. Its error tells which form to try next.
  */
@@ -45,7 +64,7 @@ struct nat_pull {
     nat_pull_cb cb; /* NULL: cancelled */
     void *arg;
 
-    bool only_asks, may_head;
+    bool only_asks, renews_flat, may_head;
     struct nat_head *head; /* NULL: none is under way */
     enum step step;
     enum form form;
@@ -53,7 +72,13 @@ struct nat_pull {
     char *dir;             /* in work/ */
     char *source;          /* the image's name by its digest; NULL: not known yet */
     char digest[NAT_DIGEST_SIZE];
-    bool is_pinned; /* the store has the image already */
+    bool is_pinned;    /* the store has the image already */
+    bool must_convert; /* the manifest has an old format */
+    bool can_stack;    /* the result of the step "probe" */
+    struct nat_layout_image image;
+    struct nat_layers layers; /* the store holds them; empty before the step "hold" */
+    size_t at;                /* the layer that is being unpacked */
+    bool lacks_archives, needs_gzip;
     /* Why give_up() has killed the program of this step. Empty if it has not. */
     char verdict[256];
 
@@ -88,6 +113,8 @@ static void pull_free(struct nat_pull *p)
     free(p->origin);
     free(p->dir);
     free(p->source);
+    nat_layout_image_release(&p->image);
+    free(p->layers.v);
     free(p);
     plug_jobs_end(jobs);
 }
@@ -132,6 +159,9 @@ static void finish(struct nat_pull *p, int code, const char *text)
     }
     if (p->is_pinned) {
         nat_store_unpin(p->s, p->digest);
+    }
+    if (p->layers.count > 0) {
+        nat_store_let_go(p->s, &p->layers);
     }
     p->step = STEPS;
     maybe_free(p);
@@ -194,87 +224,122 @@ static void prepare(void *arg)
 static void on_prepared(void *arg)
 {
     struct nat_pull *p = arg;
-    go_on(p, p->code, p->err.text, p->folder != NULL ? COPY : ASK);
+    go_on(p, p->code, p->err.text, p->folder != NULL ? MARK : ASK);
 }
 
-static int read_blob(const struct nat_pull *p,
-                     const char *name,
-                     int (*decode)(const char *text,
-                                   size_t len,
-                                   char out[static NAT_DIGEST_SIZE],
-                                   struct mu_error *err),
-                     char out[static NAT_DIGEST_SIZE],
-                     struct mu_error *err)
+static void mark_known(void *arg)
 {
-    char *path = plug_format("%s/layout/%s", p->dir, name);
-    char *text = NULL;
-    size_t len = 0;
-    int rc = nat_shelf_read(path, &text, &len, err);
-    if (rc == 0) {
-        rc = decode(text, len, out, err);
-    }
-    free(text);
-    free(path);
-    return rc;
+    struct nat_pull *p = arg;
+    struct nat_layer_list known = {0};
+    /* After an error, skopeo only downloads more than necessary. */
+    (void)!nat_shelf_list_layers(&p->s->shelf, &known, NULL);
+    p->code = nat_layout_create(p->dir, &known.blobs, &p->err);
+    nat_layer_list_release(&known);
 }
 
-/* Find the image's configuration and link it into image/, where its files will be
- * unpacked. The digest of the configuration identifies the whole image, because the
- * configuration contains the digests of all layers. skopeo has already checked the
- * downloaded files. */
-static int read_layout(struct nat_pull *p, struct mu_error *err)
+static void on_marked(void *arg)
 {
-    char digest[NAT_DIGEST_SIZE];
-    char name[sizeof("blobs/sha256/") + NAT_DIGEST_SIZE];
-    int rc = read_blob(p, "index.json", nat_decode_index, digest, err);
-    if (rc < 0) {
-        return rc;
-    }
-    (void)snprintf(name, sizeof(name), "blobs/sha256/%s", digest); /* fits */
-    rc = read_blob(p, name, nat_decode_manifest, p->digest, err);
-    if (rc < 0) {
-        return rc;
-    }
-    char *blob = plug_format("%s/layout/blobs/sha256/%s", p->dir, p->digest);
-    char *image = plug_format("%s/image", p->dir);
-    char *config = plug_format("%s/config.json", image);
-    struct nat_image_config parsed = {0};
-    char *text = NULL;
-    size_t len = 0;
-    rc = nat_shelf_read(blob, &text, &len, err);
-    if (rc == 0) {
-        /* Refuse a bad configuration now, and not at each launch. */
-        rc = nat_decode_config(text, len, &parsed, err);
-    }
-    if (rc == 0 && (mkdir(image, 0700) < 0 || link(blob, config) < 0)) {
-        int why = -errno;
-        rc = mu_fail(err, why, "make '%s': %s", config, mu_strerror(why));
-    }
-    nat_image_config_release(&parsed);
-    free(text);
-    free(config);
-    free(image);
-    free(blob);
-    return rc;
+    struct nat_pull *p = arg;
+    go_on(p, p->code, p->err.text, COPY);
 }
 
 static void read_image(void *arg)
 {
     struct nat_pull *p = arg;
-    p->code = read_layout(p, &p->err);
+    p->code = nat_layout_read(p->dir, &p->image, &p->err);
 }
 
 static void on_image_read(void *arg)
 {
     struct nat_pull *p = arg;
-    p->is_pinned = p->code == 0 && nat_store_pin(p->s, p->digest);
-    go_on(p, p->code, p->err.text, p->is_pinned ? SAVE : UNPACK);
+    if (p->code == MU_E_UNSUPPORTED && !p->must_convert) {
+        p->must_convert = true;
+        go_on(p, 0, "", COPY);
+        return;
+    }
+    memcpy(p->digest, p->image.digest, sizeof(p->digest));
+    const struct nat_stock_image *stored = nat_stock_get(&p->s->stock, p->digest);
+    p->is_pinned = p->code == 0 && stored != NULL && !stored->is_flat &&
+                   nat_store_pin(p->s, p->digest);
+    go_on(p, p->code, p->err.text, p->is_pinned ? SAVE : PROBE);
+}
+
+/* Where a layer is: in the store, or in the pull's directory. The caller frees it. */
+static char *layer_dir(const struct nat_pull *p, size_t index)
+{
+    const struct nat_layer *layer = &p->layers.v[index];
+    return layer->is_stored ? nat_shelf_layer_dir(&p->s->shelf, layer->key)
+                            : nat_layout_layer_dir(p->dir, layer);
+}
+
+/* Advance p->at to the next layer that the store lacks. Returns false if none is left. */
+static bool find_missing_layer(struct nat_pull *p)
+{
+    while (p->at < p->layers.count && p->layers.v[p->at].is_stored) {
+        p->at++;
+    }
+    return p->at < p->layers.count;
+}
+
+static void on_layers_held(void *arg, int status, const char *text)
+{
+    go_on(arg, status, text, COMPARE);
+}
+
+static void hold_layers(struct nat_pull *p)
+{
+    if (digest_start(&p->err) < 0) {
+        finish(p, MU_E_UNAVAILABLE, p->err.text);
+        return;
+    }
+    p->layers = nat_layers_plan(&p->image.diff_ids, p->can_stack ? NAT_LAYERS_MAX : 1);
+    nat_store_hold(p->s, &p->layers, on_layers_held, p);
+}
+
+static void compare(void *arg)
+{
+    struct nat_pull *p = arg;
+    for (size_t i = 0; i < p->layers.count; i++) {
+        struct nat_layer *layer = &p->layers.v[i];
+        mu_auto_free char *dir = nat_shelf_layer_dir(&p->s->shelf, layer->key);
+        layer->is_stored = access(dir, F_OK) == 0;
+        /* The store may have unpacked the same archive on top of other layers. */
+        if (!layer->is_stored && nat_layout_drop_placeholders(p->dir, &p->image, layer)) {
+            p->lacks_archives = true;
+        }
+    }
+}
+
+static void on_compared(void *arg)
+{
+    struct nat_pull *p = arg;
+    if (!find_missing_layer(p)) {
+        go_on(p, 0, "", SYNC);
+    } else {
+        go_on(p, 0, "", p->lacks_archives ? COPY : SPLIT);
+    }
+}
+
+static void split(void *arg)
+{
+    struct nat_pull *p = arg;
+    p->code = nat_layout_write_layer(p->dir, &p->image, &p->layers.v[p->at],
+                                     &p->needs_gzip, &p->err);
+}
+
+static void on_split(void *arg)
+{
+    struct nat_pull *p = arg;
+    go_on(p, p->code, p->err.text, p->needs_gzip ? GZIP : UNPACK);
 }
 
 static void sync_files(void *arg)
 {
     struct nat_pull *p = arg;
-    p->code = nat_shelf_sync(&p->s->shelf, &p->err);
+    p->code = nat_layout_write_image(p->dir, &p->image, &p->layers, &p->err);
+    if (p->code == 0) {
+        p->code = nat_shelf_sync(&p->s->shelf, &p->err);
+    }
 }
 
 static void on_synced(void *arg)
@@ -326,11 +391,11 @@ static void on_asked(void *arg, int status, const char *text)
     }
     p->source = plug_format("%s@sha256:%s", p->name.repository, digest);
     const struct nat_stock_image *image = nat_stock_find(&p->s->stock, p->source);
-    if (image != NULL) {
+    if (image != NULL && !(image->is_flat && p->renews_flat)) {
         memcpy(p->digest, image->digest, sizeof(p->digest));
         p->is_pinned = nat_store_pin(p->s, p->digest);
     }
-    go_on(p, 0, "", p->is_pinned ? SAVE : COPY);
+    go_on(p, 0, "", p->is_pinned ? SAVE : MARK);
 }
 
 static bool try_next_form(struct nat_pull *p, const char *error)
@@ -365,21 +430,48 @@ static void on_copied(void *arg, int status, const char *text)
         strstr(text, "index.json: no such file") != NULL) {
         text = "its file is neither from 'docker save' nor an OCI archive";
     }
-    go_on(p, status, text, READ);
+    go_on(p, status, text, p->lacks_archives ? SPLIT : READ);
+}
+
+static void on_probed(void *arg, int status, const char *text)
+{
+    struct nat_pull *p = arg;
+    const struct mu_host *host = host_of(p);
+    p->tool = NULL;
+    p->can_stack = status == 0;
+    if (status < 0 && status != -ECANCELED) {
+        host->log(host, MU_WARN, "image is unpacked whole, and shares no layers",
+                  "image=%s store=%s reason=%s", p->name.full, p->s->shelf.dir, text);
+    }
+    go_on(p, status == -ECANCELED ? status : 0, text, HOLD);
+}
+
+static void on_recompressed(void *arg, int status, const char *text)
+{
+    struct nat_pull *p = arg;
+    p->tool = NULL;
+    go_on(p, status, text, UNPACK);
 }
 
 static void on_unpacked(void *arg, int status, const char *text)
 {
     struct nat_pull *p = arg;
     p->tool = NULL;
-    go_on(p, status, text, SYNC);
+    p->at++;
+    go_on(p, status, text, find_missing_layer(p) ? SPLIT : SYNC);
+}
+
+static void
+run_in(struct nat_pull *p, const char *dir, const struct args *a, nat_tool_cb cb)
+{
+    p->written = 0;
+    const struct nat_tool_ask ask = {.dir = dir, .argv = a->v};
+    p->tool = nat_tool_start(p->s->n, &ask, cb, p);
 }
 
 static void run(struct nat_pull *p, const struct args *a, nat_tool_cb cb)
 {
-    p->written = 0;
-    const struct nat_tool_ask ask = {.dir = p->dir, .argv = a->v};
-    p->tool = nat_tool_start(p->s->n, &ask, cb, p);
+    run_in(p, p->dir, a, cb);
 }
 
 static void on_headed(void *arg, const char *digest)
@@ -443,10 +535,11 @@ static void copy(struct nat_pull *p)
     put(&a, "copy");
     /* skopeo still checks signatures, but it cannot write them into the layout. */
     put(&a, "--remove-signatures");
-    /* umoci before 0.5 cannot read zstd. Layers in gzip are copied as they are. The
-     * others are unpacked in a moment, so speed counts more than size. */
-    put(&a, "--dest-compress-format=gzip");
-    put(&a, "--dest-compress-level=1");
+    if (!p->must_convert) {
+        /* A conversion to the OCI format would drop Docker's health check from the
+         * configuration, and change the digests of archives. */
+        put(&a, "--preserve-digests");
+    }
     if (p->folder == NULL) {
         put(&a, "--src-authfile=auth.json");
         put(&a, p->name.is_plain ? "--src-tls-verify=false" : "--src-tls-verify=true");
@@ -457,9 +550,48 @@ static void copy(struct nat_pull *p)
     free(image);
 }
 
+/* The pull's directory gets upper/, work/ and root/, which are not used afterwards. */
+static void probe(struct nat_pull *p)
+{
+    const struct args a = {.v = {p->s->n->helper, NAT_UNPACK_MODE, ".", "empty", "--"}};
+    run(p, &a, on_probed);
+}
+
+/* umoci before 0.5 cannot read zstd. The result is unpacked in a moment, so speed counts
+ * more than size. The policy for signatures has been applied to the download. */
+static void recompress(struct nat_pull *p)
+{
+    mu_auto_free char *from = plug_format("oci:%zu/layout:latest", p->at);
+    mu_auto_free char *to = plug_format("oci:%zu/gzip:latest", p->at);
+    const struct args a = {.v = {"skopeo", "--insecure-policy", "copy",
+                                 "--dest-compress-format=gzip", "--dest-compress-level=1",
+                                 from, to}};
+    run(p, &a, on_recompressed);
+}
+
+/* umoci resolves all links and ".." inside its target directory. It fails if an archive
+ * does not have the digest that the configuration names. */
 static void unpack(struct nat_pull *p)
 {
     struct args a = {0};
+    struct mu_strings below = {0};
+    mu_auto_free char *dir = plug_format("%s/%zu", p->dir, p->at);
+    mu_auto_free char *image =
+        plug_format("--image=%s:latest", p->needs_gzip ? "gzip" : "layout");
+    for (size_t i = 0; i < p->at; i++) {
+        mu_auto_free char *layer = layer_dir(p, i);
+        mu_strings_add(&below, layer);
+    }
+    if (p->can_stack) {
+        put(&a, p->s->n->helper);
+        put(&a, NAT_UNPACK_MODE);
+        put(&a, ".");
+        put(&a, "../empty");
+        for (size_t i = 0; i < below.count; i++) {
+            put(&a, below.v[i]);
+        }
+        put(&a, "--");
+    }
     put(&a, "umoci");
     put(&a, "raw");
     put(&a, "unpack");
@@ -467,9 +599,10 @@ static void unpack(struct nat_pull *p)
         /* Only root can create files that belong to other users. */
         put(&a, "--rootless");
     }
-    put(&a, "--image=layout:latest");
-    put(&a, "image/rootfs");
-    run(p, &a, on_unpacked);
+    put(&a, image);
+    put(&a, p->can_stack ? "root" : "upper");
+    run_in(p, dir, &a, on_unpacked);
+    mu_strings_release(&below);
 }
 
 /* ---- the last step ---- */
@@ -484,10 +617,19 @@ static void on_saved(void *arg, int status, const char *text)
 static void save(struct nat_pull *p)
 {
     char *dir = plug_format("%s/image", p->dir);
+    struct mu_pairs layers = {0};
+    for (size_t i = 0; i < p->layers.count; i++) {
+        if (!p->layers.v[i].is_stored) {
+            mu_auto_free char *path = layer_dir(p, i);
+            mu_pairs_set(&layers, p->layers.v[i].key, path);
+        }
+    }
     const struct nat_store_new image = {.dir = p->is_pinned ? NULL : dir,
+                                        .layers = &layers,
                                         .digest = p->digest,
                                         .names = {p->name.full, p->source}};
     nat_store_add(p->s, &image, on_saved, p);
+    mu_pairs_release(&layers);
     free(dir);
 }
 
@@ -502,11 +644,29 @@ static void begin_step(struct nat_pull *p, enum step step)
     case ASK:
         ask_registry(p);
         break;
+    case MARK:
+        plug_jobs_work(jobs, mark_known, on_marked, p);
+        break;
     case COPY:
         copy(p);
         break;
     case READ:
         plug_jobs_work(jobs, read_image, on_image_read, p);
+        break;
+    case PROBE:
+        probe(p);
+        break;
+    case HOLD:
+        hold_layers(p);
+        break;
+    case COMPARE:
+        plug_jobs_work(jobs, compare, on_compared, p);
+        break;
+    case SPLIT:
+        plug_jobs_work(jobs, split, on_split, p);
+        break;
+    case GZIP:
+        recompress(p);
         break;
     case UNPACK:
         unpack(p);
@@ -591,7 +751,7 @@ static void on_watch(void *arg)
         host->log(host, MU_INFO, "pulling image",
                   "image=%s seconds=%" PRIu64 " step=%s done_bytes=%" PRIu64,
                   p->name.full, (now_ms - p->started_ms) / 1000,
-                  p->step < UNPACK ? "copy" : "unpack", p->written);
+                  p->step < SPLIT ? "copy" : "unpack", p->written);
     }
     if (!p->is_measuring) {
         p->is_measuring = true;
@@ -614,6 +774,7 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
                            .login = plug_strdup(ask->login),
                            .origin = plug_copy(ask->origin, strlen(ask->origin)),
                            .only_asks = ask->only_asks,
+                           .renews_flat = ask->renews_flat,
                            .cb = cb,
                            .arg = arg,
                            .started_ms = host->now_ms(host)};
@@ -646,9 +807,9 @@ void nat_pull_progress(const struct nat_pull *p, uint64_t *out_mark, struct mu_b
     /* The program's attempts to reach the registry are no progress. */
     *out_mark = p->only_asks ? 0 : p->mark;
     (void)mu_buf_printf(text, "%s image '%s'",
-                        p->only_asks       ? "asking the registry about"
-                        : p->step < UNPACK ? "pulling"
-                                           : "unpacking",
+                        p->only_asks      ? "asking the registry about"
+                        : p->step < SPLIT ? "pulling"
+                                          : "unpacking",
                         p->name.given);
     if (p->written > 0) {
         (void)mu_buf_printf(text, ": %" PRIu64 " kB so far", p->written / 1000);

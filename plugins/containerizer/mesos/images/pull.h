@@ -4,11 +4,19 @@
  *   prepare  Write the credentials into a file that only the agent's user can read.
  *   ask      Ask the registry for the digest (head.h). If the store has that image, go to
  *            "save".
- *   copy     skopeo copies the image from the registry, or from an archive.
+ *   mark     Tell skopeo which archives it need not download (layout.h).
+ *   copy     skopeo copies the image from the registry, or from a file.
  *   read     Find out which image this is. The store may have it under another name.
- *   unpack   umoci unpacks the image.
+ *   probe    Find out whether the store's file system can hold layers. If not, the whole
+ *            image becomes one layer.
+ *   hold     Protect the image's layers (layers.h) from removal.
+ *   compare  Find out which layers the store lacks. If one needs an archive that was not
+ *            downloaded, repeat "copy" once.
+ *   split    For each missing layer: make an image of its archives alone,
+ *   gzip     let skopeo recompress them if umoci cannot read them,
+ *   unpack   and let umoci unpack them on top of the layers below (helper/unpack.h).
  *   sync     Flush the unpacked files to the disk.
- *   save     Move the image into the store if it is new, and record its names.
+ *   save     Move the new layers and the image into the store, and record its names.
  *
  * Because of the step "ask", the registry checks the credentials for every pull, but
  * sends the files of an image only once.
@@ -31,6 +39,8 @@ struct nat_pull_ask {
     const char *origin;
     /* End after the step "ask". The callback gets the registry's digest. */
     bool only_asks;
+    /* Copy the image again if version 0.5.0 has stored it (nat_stock_image.is_flat). */
+    bool renews_flat;
 };
 
 /* Called when the pull is over. The pull frees itself afterwards. On failure, status is

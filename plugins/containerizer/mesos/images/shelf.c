@@ -13,6 +13,7 @@
 
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "kit/texts.h"
 
 /* An image's configuration is only a few kilobytes in size, even though it includes the
  * image's history. */
@@ -119,6 +120,8 @@ on_image(const struct nat_shelf *shelf, const char *path, const char *name, void
     if (strlen(name) == NAT_DIGEST_SIZE - 1 && stat(path, &st) == 0) {
         /* The directory's modification time is the time of the image's last use. */
         nat_stock_add(arg, name, (int64_t)st.st_mtim.tv_sec * 1000);
+        mu_auto_free char *list = plug_format("%s/" NAT_LAYER_LIST, path);
+        nat_stock_get(arg, name)->is_flat = access(list, F_OK) < 0;
     }
 }
 
@@ -189,10 +192,8 @@ int nat_shelf_open(const char *dir,
         entry_cb cb;
     } folders[] = {
         /* The links are checked against the list of images, so images come first. */
-        {"images", on_image},
-        {"names", on_name},
-        {"uses", on_use},
-        {"work", on_leftover},
+        {"images", on_image}, {"layers", NULL},      {"names", on_name},
+        {"uses", on_use},     {"work", on_leftover},
     };
     struct nat_shelf shelf = {.dir = plug_strdup(dir)};
     int rc = make_all(dir, err);
@@ -207,7 +208,7 @@ int nat_shelf_open(const char *dir,
         char *path = plug_format("%s/%s", dir, folders[i].folder);
         rc = make_all(path, err);
         free(path);
-        if (rc == 0) {
+        if (rc == 0 && folders[i].cb != NULL) {
             rc = each(&shelf, folders[i].folder, folders[i].cb,
                       folders[i].cb == on_leftover ? (void *)leftovers : stock, err);
         }
@@ -260,7 +261,7 @@ static int sync_folder(const char *path, struct mu_error *err)
 
 /* The entries of a complete image's directory. config.json is restored last, so that an
  * image never has its configuration before its files. */
-static const char *const parts[] = {"rootfs", "config.json"};
+static const char *const parts[] = {NAT_LAYER_LIST, "config.json"};
 
 /* Returns -ENOENT if a part of the image in `path` was deleted. */
 static int check_parts(const char *path, struct mu_error *err)
@@ -308,18 +309,22 @@ int nat_shelf_add(const struct nat_shelf *shelf,
                   bool is_used,
                   struct mu_error *err)
 {
+    mu_auto_free char *layers = path_of(shelf, "layers", "");
+    /* After a power cut, an image must not exist without its layers. */
+    int rc = sync_folder(layers, err);
+    if (rc < 0) {
+        return rc;
+    }
     char *path = path_of(shelf, "images", digest);
     char *folder = path_of(shelf, "images", "");
-    int rc = 0;
     if (rename(dir, path) == 0) {
         /* the image is new */
     } else if (errno != EEXIST && errno != ENOTEMPTY) {
         rc = fail("make", path, err);
     } else if (check_parts(path, NULL) == -ENOENT) {
-        /* A part of the old copy was deleted, so files in its rootfs/ may be missing,
-         * too. So replace the whole copy. But if a container uses the image, restore only
-         * the missing parts, because the container must not lose the files that it has
-         * mounted. */
+        /* A part of the old copy was deleted, or the copy is from version 0.5.0. So
+         * replace the whole copy. But if a container uses the image, add only the missing
+         * parts, because the container must not lose a rootfs/ that it has mounted. */
         rc = is_used ? restore_parts(dir, path, err) : replace(dir, path, err);
     }
     /* In the remaining case, another pull has added a complete copy, which stays. */
@@ -402,6 +407,136 @@ int nat_shelf_take(const struct nat_shelf *shelf,
     return rc;
 }
 
+/* ---- layers ---- */
+
+char *nat_shelf_layer_dir(const struct nat_shelf *shelf, const char *key)
+{
+    return path_of(shelf, "layers", key);
+}
+
+int nat_shelf_add_layer(const struct nat_shelf *shelf,
+                        const char *dir,
+                        const char *key,
+                        struct mu_error *err)
+{
+    mu_auto_free char *path = nat_shelf_layer_dir(shelf, key);
+    /* Another pull may have added the layer meanwhile. A container may have mounted that
+     * copy, and rename() would replace it if it is empty. */
+    return access(path, F_OK) == 0 || rename(dir, path) == 0 ? 0
+                                                             : fail("make", path, err);
+}
+
+static int
+read_layer_list(const char *image, struct nat_layer_list *out, struct mu_error *err)
+{
+    mu_auto_free char *path = plug_format("%s/" NAT_LAYER_LIST, image);
+    mu_auto_free char *text = NULL;
+    size_t len = 0;
+    int rc = nat_shelf_read(path, &text, &len, err);
+    return rc < 0 ? rc : nat_decode_layer_list(text, len, out, err);
+}
+
+static void
+on_entry(const struct nat_shelf *shelf, const char *path, const char *name, void *arg)
+{
+    (void)shelf;
+    (void)path;
+    mu_strings_add(arg, name);
+}
+
+int nat_shelf_list_layers(const struct nat_shelf *shelf,
+                          struct nat_layer_list *out,
+                          struct mu_error *err)
+{
+    struct mu_strings images = {0};
+    int rc = each(shelf, "images", on_entry, &images, err);
+    for (size_t i = 0; rc == 0 && i < images.count; i++) {
+        mu_auto_free char *path = path_of(shelf, "images", images.v[i]);
+        rc = read_layer_list(path, out, err);
+        /* An image of version 0.5.0 has no list, and neither has a stray file. */
+        rc = rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
+    }
+    mu_strings_release(&images);
+    return rc;
+}
+
+static bool has_key(const struct mu_strings *keys, const char *key)
+{
+    return plug_is_among(key, (const char *const *)keys->v, keys->count);
+}
+
+static int take_layers(const struct nat_shelf *shelf,
+                       const struct mu_strings *keys,
+                       char **dir,
+                       struct mu_error *err)
+{
+    mu_auto_free char *images = path_of(shelf, "images", "");
+    mu_auto_free char *layers = path_of(shelf, "layers", "");
+    /* After a power cut, a removed image must not come back without its layers. */
+    int rc = sync_folder(images, err);
+    if (rc == 0 && *dir == NULL) {
+        rc = nat_shelf_make_work(shelf, dir, err);
+    }
+    for (size_t i = 0; rc == 0 && i < keys->count; i++) {
+        mu_auto_free char *from = nat_shelf_layer_dir(shelf, keys->v[i]);
+        mu_auto_free char *to = plug_format("%s/%s", *dir, keys->v[i]);
+        rc = rename(from, to) < 0 ? fail("remove", from, err) : 0;
+    }
+    /* A layer must not come back either, because its files are deleted next. */
+    return rc < 0 ? rc : sync_folder(layers, err);
+}
+
+int nat_shelf_sweep(const struct nat_shelf *shelf,
+                    const struct mu_strings *held,
+                    char **dir,
+                    struct mu_error *err)
+{
+    struct nat_layer_list listed = {0};
+    struct mu_strings all = {0};
+    struct mu_strings unused = {0};
+    /* If a list cannot be read, any layer may be in use. */
+    int rc = nat_shelf_list_layers(shelf, &listed, err);
+    if (rc == 0) {
+        rc = each(shelf, "layers", on_entry, &all, err);
+    }
+    for (size_t i = 0; i < all.count; i++) {
+        if (!has_key(&listed.keys, all.v[i]) && !has_key(held, all.v[i])) {
+            mu_strings_add(&unused, all.v[i]);
+        }
+    }
+    if (unused.count > 0) {
+        rc = take_layers(shelf, &unused, dir, err);
+    }
+    mu_strings_release(&unused);
+    mu_strings_release(&all);
+    nat_layer_list_release(&listed);
+    return rc;
+}
+
+/* Find the directories that a container of this image mounts. */
+static int find_layers(const struct nat_shelf *shelf,
+                       const char *image,
+                       struct mu_strings *out,
+                       struct mu_error *err)
+{
+    struct nat_layer_list list = {0};
+    int rc = read_layer_list(image, &list, err);
+    if (rc == -ENOENT) {
+        mu_auto_free char *rootfs = plug_format("%s/rootfs", image);
+        mu_strings_add(out, rootfs);
+        rc = 0;
+    }
+    for (size_t i = 0; i < list.keys.count; i++) {
+        mu_auto_free char *dir = nat_shelf_layer_dir(shelf, list.keys.v[i]);
+        mu_strings_add(out, dir);
+    }
+    for (size_t i = 0; rc == 0 && i < out->count; i++) {
+        rc = access(out->v[i], F_OK) < 0 ? fail("read", out->v[i], err) : 0;
+    }
+    nat_layer_list_release(&list);
+    return rc;
+}
+
 /* ---- uses ---- */
 
 static void touch(const struct nat_shelf *shelf, const char *digest)
@@ -447,6 +582,7 @@ int nat_shelf_use(const struct nat_shelf *shelf,
                   const char *container,
                   const char *digest,
                   struct nat_image_config *out,
+                  struct mu_strings *out_layers,
                   struct mu_error *err)
 {
     char *image = path_of(shelf, "images", digest);
@@ -454,7 +590,7 @@ int nat_shelf_use(const struct nat_shelf *shelf,
     char *path = path_of(shelf, "uses", container);
     char *text = NULL;
     size_t len = 0;
-    int rc = check_parts(image, err);
+    int rc = find_layers(shelf, image, out_layers, err);
     if (rc == 0) {
         rc = nat_shelf_read(file, &text, &len, err);
     }
@@ -463,9 +599,6 @@ int nat_shelf_use(const struct nat_shelf *shelf,
     }
     if (rc == 0) {
         rc = point(shelf, path, digest, err);
-        if (rc < 0) {
-            nat_image_config_release(out);
-        }
     }
     touch(shelf, digest);
     free(text);

@@ -1,15 +1,18 @@
 /* The directories of the store:
  *
  *   lock                 locked by the agent that uses the store
- *   images/DIGEST/       an image: its files in rootfs/, its configuration in config.json
- *   names/NAME           a link to the image that has this name, with '+' for '/'
- *   uses/CONTAINER       a link to the image that this container uses
- *   work/ANY/            an image that is under construction, or that is being removed
+ *   layers/KEY/          the files of a layer (layers.h)
+ *   images/DIGEST/       an image: config.json, and the keys of its layers in
+ * layers.json. An image of version 0.5.0 has all its files in rootfs/ instead names/NAME
+ * a link to the image that has this name, with '+' for '/' uses/CONTAINER       a link to
+ * the image that this container uses work/ANY/            an image that is under
+ * construction, or that is being removed
  *
- * An image is built in work/, synced, and renamed into images/. To remove an image, the
- * store first renames it back into work/. So images/ contains only complete images, no
- * matter when the agent dies. Anything that is in work/ when the agent starts is a
- * leftover.
+ * An image and its new layers are built in work/ and synced. Then the layers are renamed
+ * into layers/, and after them the image into images/. To remove an image, the store
+ * renames it back into work/, and after it the layers that no other image lists. So
+ * images/ and layers/ contain only complete entries, no matter when the agent or the host
+ * dies. Anything that is in work/ when the agent starts is a leftover.
  *
  * All functions block. Call them on a worker thread, except nat_shelf_open().
  */
@@ -38,8 +41,27 @@ MU_NODISCARD int
 nat_shelf_make_work(const struct nat_shelf *shelf, char **out_dir, struct mu_error *err);
 /* Write everything to the disk. */
 MU_NODISCARD int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err);
+/* The path of a layer, which need not exist. The caller frees it. */
+char *nat_shelf_layer_dir(const struct nat_shelf *shelf, const char *key);
+/* Move a layer from `dir` into layers/, unless the store has it already. */
+MU_NODISCARD int nat_shelf_add_layer(const struct nat_shelf *shelf,
+                                     const char *dir,
+                                     const char *key,
+                                     struct mu_error *err);
+/* Add the lists of all images to *out, which the caller also releases after an error. */
+MU_NODISCARD int nat_shelf_list_layers(const struct nat_shelf *shelf,
+                                       struct nat_layer_list *out,
+                                       struct mu_error *err);
+/* Move the layers that no image lists into a directory in work/, except the `held` keys.
+ * If *dir is NULL, that directory is created when needed. The caller removes *dir and
+ * frees the path, also after an error. */
+MU_NODISCARD int nat_shelf_sweep(const struct nat_shelf *shelf,
+                                 const struct mu_strings *held,
+                                 char **dir,
+                                 struct mu_error *err);
+
 /* Move an image from `dir` into images/. It is no error if images/ already has the
- * image. If the old copy has lost rootfs/ or config.json, the new copy replaces the old
+ * image. If the old copy lacks layers.json or config.json, the new copy replaces the old
  * copy. But if a container uses the old copy (is_used), only the lost part is restored.
  * `dir` is inside a directory from nat_shelf_make_work(), which the caller removes
  * afterwards. */
@@ -52,12 +74,14 @@ MU_NODISCARD int nat_shelf_name(const struct nat_shelf *shelf,
                                 const char *name,
                                 const char *digest,
                                 struct mu_error *err);
-/* Record that a container uses an image, and read the image's configuration. Returns
- * -ENOENT if the image's rootfs/ or config.json was deleted. */
+/* Record that a container uses an image, and read the image's configuration and the
+ * paths of its layers. The caller also releases both after an error. Returns -ENOENT if a
+ * part of the image was deleted. */
 MU_NODISCARD int nat_shelf_use(const struct nat_shelf *shelf,
                                const char *container,
                                const char *digest,
                                struct nat_image_config *out,
+                               struct mu_strings *out_layers,
                                struct mu_error *err);
 void nat_shelf_unuse(const struct nat_shelf *shelf,
                      const char *container,

@@ -13,6 +13,9 @@ struct nat_stock_image {
     char digest[NAT_DIGEST_SIZE]; /* of its configuration */
     /* The time (wall clock) when a container last started or stopped using the image. */
     int64_t used_ms;
+    /* Version 0.5.0 has stored the image: in one directory, and with a configuration that
+     * may lack the health check. */
+    bool is_flat;
     size_t pins; /* number of pulls that need the image */
 };
 

@@ -1,6 +1,7 @@
 #include "store.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,9 @@ struct nat_store_change {
     bool is_used; /* a container uses the image */
     struct mu_container_id container;
     struct nat_image_config config;
+    struct mu_pairs new_layers;
+    struct mu_strings layer_dirs; /* of a used image */
+    struct mu_strings held;       /* the keys that a sweep spares */
     int code;
     struct mu_error err;
 
@@ -36,13 +40,16 @@ change_create(struct nat_store *s, const char *digest, mu_cb work, mu_cb done)
     c->s = s;
     c->work = work;
     c->done = done;
-    memcpy(c->digest, digest, sizeof(c->digest));
+    (void)snprintf(c->digest, sizeof(c->digest), "%s", digest); /* fits; may be "" */
     return c;
 }
 
 static void change_free(struct nat_store_change *c)
 {
     nat_image_config_release(&c->config);
+    mu_pairs_release(&c->new_layers);
+    mu_strings_release(&c->layer_dirs);
+    mu_strings_release(&c->held);
     free(c->dir);
     free(c->names[0]);
     free(c->names[1]);
@@ -50,6 +57,7 @@ static void change_free(struct nat_store_change *c)
 }
 
 static void start_change(struct nat_store *s);
+static void begin_sweep(struct nat_store *s);
 
 static void on_change_over(void *arg)
 {
@@ -108,6 +116,8 @@ int nat_store_open(struct nat_store *s,
         nat_store_discard(s, leftovers.v[i]);
     }
     mu_strings_release(&leftovers);
+    /* The last agent may have died between the change of an image and of its layers. */
+    begin_sweep(s);
     return 0;
 }
 
@@ -120,6 +130,7 @@ void nat_store_close(struct nat_store *s)
 {
     nat_shelf_close(&s->shelf);
     nat_stock_release(&s->stock);
+    mu_strings_release(&s->held);
 }
 
 /* ---- adding images ---- */
@@ -128,8 +139,13 @@ static void add(void *arg)
 {
     struct nat_store_change *c = arg;
     const struct nat_shelf *shelf = &c->s->shelf;
-    c->code =
-        c->dir == NULL ? 0 : nat_shelf_add(shelf, c->dir, c->digest, c->is_used, &c->err);
+    for (size_t i = 0; c->code == 0 && i < c->new_layers.count; i++) {
+        const struct mu_pair *layer = &c->new_layers.v[i];
+        c->code = nat_shelf_add_layer(shelf, layer->value, layer->key, &c->err);
+    }
+    if (c->code == 0 && c->dir != NULL) {
+        c->code = nat_shelf_add(shelf, c->dir, c->digest, c->is_used, &c->err);
+    }
     for (size_t i = 0; i < PLUG_COUNT_OF(c->names); i++) {
         if (c->code == 0 && c->names[i] != NULL) {
             c->code = nat_shelf_name(shelf, c->names[i], c->digest, &c->err);
@@ -144,6 +160,7 @@ static void on_added(void *arg)
     s->adding--;
     if (c->code == 0) {
         nat_stock_add(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
+        nat_stock_get(&s->stock, c->digest)->is_flat &= c->dir == NULL;
         for (size_t i = 0; i < PLUG_COUNT_OF(c->names); i++) {
             if (c->names[i] != NULL) {
                 nat_stock_name(&s->stock, c->names[i], c->digest);
@@ -160,6 +177,9 @@ void nat_store_add(struct nat_store *s,
 {
     struct nat_store_change *c = change_create(s, image->digest, add, on_added);
     c->dir = plug_strdup(image->dir);
+    if (image->layers != NULL) {
+        mu_pairs_copy(&c->new_layers, image->layers);
+    }
     c->is_used = nat_stock_is_used(&s->stock, image->digest);
     c->names[0] = plug_strdup(image->names[0]);
     c->names[1] = plug_strdup(image->names[1]);
@@ -167,6 +187,45 @@ void nat_store_add(struct nat_store *s,
     c->arg = arg;
     s->adding++;
     change_begin(c);
+}
+
+static void hold(void *arg)
+{
+    (void)arg; /* this change only waits for the earlier ones */
+}
+
+static void on_held(void *arg)
+{
+    const struct nat_store_change *c = arg;
+    c->cb(c->arg, 0, "");
+}
+
+void nat_store_hold(struct nat_store *s,
+                    const struct nat_layers *layers,
+                    nat_store_cb cb,
+                    void *arg)
+{
+    for (size_t i = 0; i < layers->count; i++) {
+        mu_strings_add(&s->held, layers->v[i].key);
+    }
+    struct nat_store_change *c = change_create(s, "", hold, on_held);
+    c->cb = cb;
+    c->arg = arg;
+    change_begin(c);
+}
+
+void nat_store_let_go(struct nat_store *s, const struct nat_layers *layers)
+{
+    for (size_t i = 0; i < layers->count; i++) {
+        size_t at = 0;
+        while (strcmp(s->held.v[at], layers->v[i].key) != 0) {
+            at++;
+        }
+        free(s->held.v[at]);
+        s->held.v[at] = s->held.v[--s->held.count];
+    }
+    /* A layer may have lost its last image while it was held. */
+    begin_sweep(s);
 }
 
 bool nat_store_pin(struct nat_store *s, const char *digest)
@@ -193,7 +252,8 @@ void nat_store_unpin(struct nat_store *s, const char *digest)
 static void use(void *arg)
 {
     struct nat_store_change *c = arg;
-    c->code = nat_shelf_use(&c->s->shelf, c->container.s, c->digest, &c->config, &c->err);
+    c->code = nat_shelf_use(&c->s->shelf, c->container.s, c->digest, &c->config,
+                            &c->layer_dirs, &c->err);
 }
 
 static void on_used(void *arg)
@@ -210,9 +270,7 @@ static void on_used(void *arg)
         c->used_cb(c->arg, c->code, c->err.text, NULL, NULL);
         return;
     }
-    char *rootfs = plug_format("%s/images/%s/rootfs", s->shelf.dir, c->digest);
-    c->used_cb(c->arg, 0, "", &(struct mu_strings){.v = &rootfs, .count = 1}, &c->config);
-    free(rootfs);
+    c->used_cb(c->arg, 0, "", &c->layer_dirs, &c->config);
 }
 
 void nat_store_use(struct nat_store *s,
@@ -315,17 +373,34 @@ void nat_store_discard(struct nat_store *s, const char *dir)
     discard(c);
 }
 
+static void sweep(void *arg)
+{
+    struct nat_store_change *c = arg;
+    c->code = nat_shelf_sweep(&c->s->shelf, &c->held, &c->dir, &c->err);
+}
+
 static void take(void *arg)
 {
     struct nat_store_change *c = arg;
     c->code = nat_shelf_take(&c->s->shelf, c->digest, &c->dir, &c->err);
+    if (c->code == 0) {
+        sweep(c);
+    }
 }
 
 static void on_taken(void *arg)
 {
     struct nat_store_change *c = arg;
-    if (c->dir == NULL) {
+    const struct mu_host *host = c->s->n->host;
+    if (c->dir == NULL && c->cb != NULL) {
         c->cb(c->arg, c->code, c->err.text);
+        return;
+    }
+    if (c->code < 0) {
+        host->log(host, MU_WARN, "unused layers cannot be removed", "store=%s error=%s",
+                  c->s->shelf.dir, c->err.text);
+    }
+    if (c->dir == NULL) {
         return;
     }
     struct nat_store_change *rest = PLUG_NEW(struct nat_store_change);
@@ -335,11 +410,19 @@ static void on_taken(void *arg)
     discard(rest);
 }
 
+static void begin_sweep(struct nat_store *s)
+{
+    struct nat_store_change *c = change_create(s, "", sweep, on_taken);
+    mu_strings_copy(&c->held, &s->held);
+    change_begin(c);
+}
+
 void nat_store_remove(struct nat_store *s, const char *digest, nat_store_cb cb, void *arg)
 {
     struct nat_store_change *c = change_create(s, digest, take, on_taken);
     c->cb = cb;
     c->arg = arg;
+    mu_strings_copy(&c->held, &s->held);
     nat_stock_drop(&s->stock, c->digest);
     change_begin(c);
 }

@@ -9,6 +9,7 @@
 #define NAT_IMAGES_STORE_H
 
 #include "instance.h"
+#include "layers.h"
 #include "shelf.h"
 #include "stock.h"
 
@@ -20,7 +21,8 @@ struct nat_store { /* zeroed: closed */
     struct nat_stock stock; /* callers only read it */
     /* The queue of changes to the directories. The first change is running. */
     struct nat_store_change *first_change, *last_change;
-    size_t adding; /* number of unfinished calls of nat_store_add() */
+    struct mu_strings held; /* a key for each call of nat_store_hold() with it */
+    size_t adding;          /* number of unfinished calls of nat_store_add() */
     /* The recovery is over, so the store knows which containers have survived the restart
      * of the agent. */
     bool is_recovered;
@@ -40,6 +42,8 @@ typedef void (*nat_store_cb)(void *arg, int status, const char *text);
 /* Move an image from work/ into the store, and give it names. */
 struct nat_store_new {
     const char *dir; /* NULL: the store has the image, and it only gets names */
+    /* The keys of the layers that are new, and their directories in work/. NULL: none. */
+    const struct mu_pairs *layers;
     const char *digest;
     const char *names[2]; /* the second may be NULL */
 };
@@ -47,6 +51,13 @@ void nat_store_add(struct nat_store *s,
                    const struct nat_store_new *image,
                    nat_store_cb cb,
                    void *arg);
+/* Keep these layers until nat_store_let_go(), whether they exist yet or not. When cb
+ * runs, no earlier removal can affect them any more. */
+void nat_store_hold(struct nat_store *s,
+                    const struct nat_layers *layers,
+                    nat_store_cb cb,
+                    void *arg);
+void nat_store_let_go(struct nat_store *s, const struct nat_layers *layers);
 /* A pinned image is not removed. Returns false if the store does not have the image. */
 bool nat_store_pin(struct nat_store *s, const char *digest);
 void nat_store_unpin(struct nat_store *s, const char *digest);
@@ -71,7 +82,8 @@ void nat_store_recovered(struct nat_store *s);
 /* Return true if images may be removed now. They may not be removed before the recovery
  * is over, or while an image is being added. */
 bool nat_store_may_remove(const struct nat_store *s);
-/* Remove an unused image. cb runs when its files are gone. */
+/* Remove an unused image. cb runs when its files are gone, except for the layers that
+ * other images need. */
 void nat_store_remove(struct nat_store *s,
                       const char *digest,
                       nat_store_cb cb,
