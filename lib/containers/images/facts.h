@@ -1,4 +1,4 @@
-/* The interface "image_facts" of the Docker containerizer: what an image declares.
+/* The interface "image_facts" of a containerizer: what an image declares.
  * Loop thread only. */
 #ifndef PLUG_IMAGES_FACTS_H
 #define PLUG_IMAGES_FACTS_H
@@ -15,7 +15,7 @@ struct plug_facts_calls {
     /* Returns 0 with the answer of POST /muster/image-facts in `out`, or an error with a
      * phrase there: -EAGAIN (repeat the call; work that nobody asks for ends),
      * MU_E_NOT_FOUND (only without `may_pull`), MU_E_INVALID (the pull has failed),
-     * MU_E_UNAVAILABLE. */
+     * MU_E_UNSUPPORTED (this host runs no images), MU_E_UNAVAILABLE. */
     int (*ask)(void *instance, const char *image, bool may_pull, struct mu_buf *out);
     /* The same, after a pull even if the engine has the image. */
     int (*refresh)(void *instance, const char *image, struct mu_buf *out);

@@ -1,5 +1,4 @@
-/* Implements containers/images/facts.h. The callers poll, so a long pull keeps no request
- * open, and survives a change of the leading master. Loop thread. */
+/* Implements containers/images/facts.h. Loop thread. */
 #ifndef DKR_IMAGES_FACTS_H
 #define DKR_IMAGES_FACTS_H
 
