@@ -95,6 +95,32 @@ def a_registry_with_a_password_gets_the_credentials_of_the_app():
                 check(secret not in log.read_text(errors="replace"), "no log contains the password", log)
 
 
+def a_host_tells_what_an_image_declares():
+    check_of_image = {"Test": ["CMD", "true"], "Interval": 1_000_000_000}
+    with Registry(has_password=False) as r, Cluster(docker="", two_processes=True) as c:
+        def push(user):
+            return r.push(save_image(r.dir / "a.tar", [busybox()], User=user, Volumes={"/data": {}}, ExposedPorts={"80/tcp": {}}, Healthcheck=check_of_image), "team/app:1")
+
+        def ask(image, **more):
+            def answer():
+                status, _, body = request(c.api, "POST", "/muster/image-facts", {"app": "/shop/web", "image": image, **more})
+                return status != 202 and (status, body)
+            return wait(answer, "the host responds", 60)
+        image = push("guest")
+        check(ask(image)[0] == 404, "the host does not pull unasked")
+        status, facts = ask(image, pull=True)
+        digests = facts.pop("digests", None)
+        check((status, facts) == (200, {"volumes": ["/data"], "exposed_ports": ["80/tcp"], "healthcheck": check_of_image, "user": "guest", "built": False,
+                                        "platform": "linux/amd64"}), "the facts are those of the image", status, facts)
+        check(len(digests) == 1 and digests[0].startswith(f"{r.host}/team/app@sha256:"), "the facts have the registry's digest", digests)
+        push("root")
+        check(ask(image)[1]["user"] == "guest", "the host's copy counts")
+        check(ask(image, pull=True, fresh=True)[1]["user"] == "root", "a fresh pull follows the tag")
+        check(ask(f"{image}@{digests[0].split('@')[1]}")[1]["user"] == "guest", "a digest names the old image")
+        check(ask(f"{r.host}/team/typo:1", pull=True)[0] == 422, "a failed pull is a refusal")
+        check(not list((store_of(c) / "uses").iterdir()), "an inspection leaves no use behind")
+
+
 def a_registry_with_tokens_counts_one_pull():
     """The front follows the "Token Authentication Specification" of CNCF's Distribution. Docker Hub counts each GET of a manifest ("Pull usage and limits")."""
     named, wrong = [], None
@@ -294,6 +320,6 @@ if __name__ == "__main__":
         print("missing:", *missing, "" if os.geteuid() == 0 else "root")
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(an_image_comes_from_an_open_registry, a_registry_with_a_password_gets_the_credentials_of_the_app, images_can_be_files_of_a_folder,
-                 a_registry_with_tokens_counts_one_pull, the_hosts_rules_about_signatures_apply,
+                 a_host_tells_what_an_image_declares, a_registry_with_tokens_counts_one_pull, the_hosts_rules_about_signatures_apply,
                  an_image_cannot_reach_out_of_its_directory, an_agent_that_is_killed_during_a_pull_repeats_the_pull, image_gc_removes_only_unused_images_that_are_not_excluded,
                  operators_can_remove_images, a_pull_onto_a_full_disk_fails_with_the_reason)

@@ -38,6 +38,7 @@ native_sources = native_shared_sources + files(
     'images/ahead.c',
     'images/codec_image.c',
     'images/collector.c',
+    'images/facts.c',
     'images/head.c',
     'images/images.c',
     'images/layers.c',

@@ -17,6 +17,7 @@
 #include "containers/containerizer_flags.h"
 #include "exec/exec.h"
 #include "images/ahead.h"
+#include "images/facts.h"
 #include "images/images.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
@@ -309,6 +310,7 @@ static void stop(void *instance, mu_cb stopped_cb, void *arg)
     nat_execs_stop(n);
     nat_networks_stop(n->networks);
     nat_ahead_cancel(n, NULL);
+    nat_facts_stop(n);
     nat_images_stop(n->images);
     if (n->is_started) {
         plug_jobs_begin(&n->jobs);
@@ -338,6 +340,12 @@ static void destroy(void *instance)
     free(n);
 }
 
+static const struct mu_interface interfaces[] = {
+    {PLUG_ENGINE_DIRS_INTERFACE, &nat_dirs_calls},
+    {PLUG_FACTS_INTERFACE, &nat_facts_calls},
+    {0},
+};
+
 MU_PLUGIN_DEFINE(containerizer_mesos) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_CONTAINERIZER,
@@ -350,5 +358,6 @@ MU_PLUGIN_DEFINE(containerizer_mesos) = {
     .start = start,
     .stop = stop,
     .destroy = destroy,
-    .traits = MU_TRAIT_CONFINES,
+    .interfaces = interfaces,
+    .traits = MU_TRAIT_CONFINES | MU_TRAIT_DOCKER_FALLBACK,
 };

@@ -105,6 +105,12 @@ int nat_images_progress(const struct nat_image_wait *w,
     return 0;
 }
 
+const char *nat_images_dir(const struct nat_images *s)
+{
+    (void)s;
+    return NULL;
+}
+
 void nat_images_keep(struct nat_images *s, const struct mu_container_id *container)
 {
     (void)s;

@@ -287,6 +287,14 @@ static char *take_text(const json_t *config, const char *name)
     return text == NULL || text[0] == '\0' ? NULL : plug_strdup(text);
 }
 
+static void take_keys(json_t *object, struct mu_strings *out)
+{
+    for (void *at = json_object_iter(object); at != NULL;
+         at = json_object_iter_next(object, at)) {
+        mu_strings_add(out, json_object_iter_key(at));
+    }
+}
+
 int nat_decode_config(const char *text,
                       size_t len,
                       struct nat_image_config *out,
@@ -310,11 +318,12 @@ int nat_decode_config(const char *text,
         nat_image_config_release(&c);
         return rc;
     }
-    json_t *volumes = json_object_get(config, "Volumes");
-    for (void *at = json_object_iter(volumes); at != NULL;
-         at = json_object_iter_next(volumes, at)) {
-        mu_strings_add(&c.volumes, json_object_iter_key(at));
-    }
+    take_keys(json_object_get(config, "Volumes"), &c.volumes);
+    take_keys(json_object_get(config, "ExposedPorts"), &c.exposed_ports);
+    const json_t *check = json_object_get(config, "Healthcheck");
+    c.healthcheck = json_is_object(check) ? json_dumps(check, JSON_COMPACT) : NULL;
+    c.os = take_text(root, "os");
+    c.architecture = take_text(root, "architecture");
     c.workdir = take_text(config, "WorkingDir");
     c.user = take_text(config, "User");
     c.stop_signal = take_text(config, "StopSignal");
@@ -331,5 +340,36 @@ void nat_image_config_release(struct nat_image_config *c)
     free(c->workdir);
     free(c->user);
     free(c->stop_signal);
+    mu_strings_release(&c->exposed_ports);
+    free(c->healthcheck);
+    free(c->os);
+    free(c->architecture);
     *c = (struct nat_image_config){0};
+}
+
+static json_t *pack_strings(const struct mu_strings *strings)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < strings->count; i++) {
+        (void)json_array_append_new(list, json_string(strings->v[i]));
+    }
+    return list;
+}
+
+char *nat_encode_facts(const struct nat_image_config *c, const struct mu_strings *digests)
+{
+    json_t *check = c->healthcheck != NULL ? json_loads(c->healthcheck, 0, NULL) : NULL;
+    /* A native host builds nothing. */
+    json_t *facts =
+        json_pack("{s:o, s:o?, s:o, s:s, s:b}", "volumes", pack_strings(&c->volumes),
+                  "healthcheck", check, "exposed_ports", pack_strings(&c->exposed_ports),
+                  "user", c->user != NULL ? c->user : "", "built", false);
+    if (c->os != NULL && c->architecture != NULL) {
+        (void)json_object_set_new(facts, "platform",
+                                  json_sprintf("%s/%s", c->os, c->architecture));
+    }
+    if (digests->count > 0) {
+        (void)json_object_set_new(facts, "digests", pack_strings(digests));
+    }
+    return dump_and_free(facts);
 }

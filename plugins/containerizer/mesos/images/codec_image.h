@@ -79,6 +79,10 @@ struct nat_image_config { /* zeroed: empty */
     struct mu_strings volumes;
     struct mu_pairs env;
     char *workdir, *user, *stop_signal; /* NULL: none */
+    /* Only for nat_encode_facts(). */
+    struct mu_strings exposed_ports;
+    char *healthcheck;       /* JSON; NULL: none */
+    char *os, *architecture; /* NULL: unknown */
 };
 
 MU_NODISCARD int nat_decode_config(const char *text,
@@ -86,5 +90,9 @@ MU_NODISCARD int nat_decode_config(const char *text,
                                    struct nat_image_config *out,
                                    struct mu_error *err);
 void nat_image_config_release(struct nat_image_config *c);
+/* The response of POST /muster/image-facts, which the caller frees. `digests` are the
+ * image's names of the form REPOSITORY@DIGEST. */
+char *nat_encode_facts(const struct nat_image_config *c,
+                       const struct mu_strings *digests);
 
 #endif

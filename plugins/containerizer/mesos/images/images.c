@@ -3,7 +3,8 @@
  *
  *   search  Find the credentials for the registry. Skipped if the store has the image.
  *   pull    All waits for the same image with the same credentials share one pull.
- *   use     Record on disk that the container uses the image.
+ *   use     Record on disk that the container uses the image, and read the image's
+ *           configuration. A wait without a container only reads.
  */
 #include "images.h"
 
@@ -18,6 +19,7 @@
 #include "codec_image.h"
 #include "collector.h"
 #include "containers/images/credentials.h"
+#include "containers/images/pins.h"
 #include "instance.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
@@ -33,7 +35,7 @@ struct shared_pull {
     struct shared_pull *next;
     struct nat_images *s;
     char *name, *login; /* login NULL: no credentials */
-    bool only_asks;
+    bool only_asks, renews_flat;
     struct nat_pull *pull;
     uint64_t began_ms;
     struct nat_image_wait *waits;
@@ -54,9 +56,9 @@ struct nat_image_wait {
     struct nat_image_wait *next; /* in the same pull */
     struct nat_images *s;
     struct nat_image_name name;
-    struct mu_container_id container;
-    char *sandbox, *pull_config;
-    bool force, only_resolves;
+    struct mu_container_id container; /* empty: the wait only inspects the image */
+    char *sandbox, *pull_config, *project_config;
+    bool force, only_resolves, never_pulls;
     nat_image_cb cb; /* NULL: cancelled */
     void *arg;
 
@@ -73,6 +75,11 @@ struct nat_image_wait {
 
 static void begin_search(struct nat_image_wait *w);
 
+static bool only_inspects(const struct nat_image_wait *w)
+{
+    return w->container.s[0] == '\0';
+}
+
 /* ---- the end of a wait ---- */
 
 static void wait_free(struct nat_image_wait *w)
@@ -80,6 +87,7 @@ static void wait_free(struct nat_image_wait *w)
     nat_image_name_release(&w->name);
     free(w->sandbox);
     free(w->pull_config);
+    free(w->project_config);
     free(w->text);
     free(w->digest);
     free(w);
@@ -151,6 +159,23 @@ static void on_named(void *arg, int status, const char *text)
     (void)text;
 }
 
+static void report_facts(const struct nat_image_wait *w,
+                         const struct nat_image_config *config)
+{
+    const struct nat_stock *stock = &w->s->store.stock;
+    struct mu_strings digests = {0};
+    for (size_t i = 0; i < stock->name_count; i++) {
+        const char *name = stock->names[i].name;
+        if (strcmp(stock->names[i].digest, w->used) == 0 && strchr(name, '@') != NULL &&
+            !plug_image_has_tag(name)) {
+            mu_strings_add(&digests, name);
+        }
+    }
+    mu_auto_free char *facts = nat_encode_facts(config, &digests);
+    mu_strings_release(&digests);
+    w->cb(w->arg, 0, "", &(struct nat_image){.facts = facts});
+}
+
 static void on_used(void *arg,
                     int status,
                     const char *text,
@@ -170,6 +195,11 @@ static void on_used(void *arg,
     }
     if (status < 0) {
         wait_fail(w, status, text);
+        return;
+    }
+    if (only_inspects(w)) {
+        report_facts(w, config);
+        wait_free(w);
         return;
     }
     /* By this name, the clean-up sees that the image had a tag which it must spare. */
@@ -250,7 +280,7 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
     assert(w->name.full != NULL); /* a wait without a name fails before it gets here */
     while (p != NULL &&
            (strcmp(p->name, w->name.full) != 0 || !plug_same_text(p->login, login) ||
-            p->only_asks != w->only_resolves)) {
+            p->only_asks != w->only_resolves || p->renews_flat != only_inspects(w))) {
         p = p->next;
     }
     if (p == NULL) {
@@ -260,6 +290,7 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                   .name = plug_strdup(w->name.full),
                                   .login = plug_strdup(login),
                                   .only_asks = w->only_resolves,
+                                  .renews_flat = only_inspects(w),
                                   .began_ms = s->n->host->now_ms(s->n->host)};
         s->pulls = p;
         p->pull = nat_pull_start(&s->store,
@@ -267,7 +298,8 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                                         .folder = s->registry.folder,
                                                         .login = login,
                                                         .origin = origin,
-                                                        .only_asks = p->only_asks},
+                                                        .only_asks = p->only_asks,
+                                                        .renews_flat = p->renews_flat},
                                  on_pulled, p);
     }
     w->pull = p;
@@ -287,6 +319,12 @@ static void on_credentials(void *arg, const struct plug_credentials *found)
 static void begin_search(struct nat_image_wait *w)
 {
     struct nat_images *s = w->s;
+    if (w->never_pulls) {
+        mu_auto_free char *text =
+            plug_format("this host has no image '%s'", w->name.given);
+        fail_later(w, MU_E_NOT_FOUND, text);
+        return;
+    }
     if (s->registry.folder != NULL) {
         begin_pull(w, NULL, "");
         return;
@@ -294,7 +332,8 @@ static void begin_search(struct nat_image_wait *w)
     const struct plug_credentials_ask ask = {.sandbox = w->sandbox,
                                              .image = w->name.full,
                                              .flag = s->docker_config,
-                                             .pull_config = w->pull_config};
+                                             .pull_config = w->pull_config,
+                                             .project_config = w->project_config};
     w->search = plug_credentials_find(&s->n->jobs, &ask, on_credentials, w);
 }
 
@@ -326,13 +365,17 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
     struct nat_image_wait *w = PLUG_NEW(struct nat_image_wait);
     struct mu_error err;
     *w = (struct nat_image_wait){.s = s,
-                                 .container = *ask->container,
+                                 .project_config = plug_strdup(ask->project_config),
+                                 .never_pulls = ask->never_pulls,
                                  .sandbox = plug_strdup(ask->sandbox),
                                  .pull_config = plug_strdup(ask->pull_config),
                                  .force = ask->force,
                                  .only_resolves = ask->only_resolves,
                                  .cb = cb,
                                  .arg = arg};
+    if (ask->container != NULL) {
+        w->container = *ask->container;
+    }
     int rc = s->n->is_stopping
                  ? mu_fail(&err, -ECANCELED, "the agent is stopping")
                  : nat_image_name_parse(ask->name, &s->registry, &w->name, &err);
@@ -344,6 +387,9 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
         return w;
     }
     const struct nat_stock_image *image = nat_stock_find(&s->store.stock, w->name.full);
+    if (image != NULL && image->is_flat && only_inspects(w)) {
+        image = NULL; /* its configuration may lack the health check */
+    }
     if (ask->only_resolves && s->registry.folder != NULL) {
         resolve_later(w, NULL,
                       "its images are files in the directory of --docker_registry");
@@ -385,6 +431,11 @@ int nat_images_progress(const struct nat_image_wait *w,
     }
     nat_pull_progress(w->pull->pull, out_mark, text);
     return 0;
+}
+
+const char *nat_images_dir(const struct nat_images *s)
+{
+    return s->store.shelf.dir;
 }
 
 void nat_images_keep(struct nat_images *s, const struct mu_container_id *container)

@@ -54,6 +54,8 @@ struct nat_image {
     const struct mu_strings *volumes; /* the paths of VOLUME; never NULL */
     /* With only_resolves, this is the only member: as in mu_resolved_cb. */
     const char *digest;
+    /* Without a container, this is the only member: see nat_encode_facts(). */
+    const char *facts;
 };
 
 /* On success, status is 0. On failure, status is negative, `text` is the message for the
@@ -71,7 +73,10 @@ struct nat_image_ask {
     bool only_resolves;
     /* The task's sandbox, which may contain credentials for the registry. NULL: none. */
     const char *sandbox;
-    const char *pull_config; /* see plug_pull_config(); NULL: none */
+    const char *pull_config;    /* see plug_pull_config(); NULL: none */
+    const char *project_config; /* see struct plug_credentials_ask */
+    bool never_pulls;           /* fail with MU_E_NOT_FOUND instead */
+    /* NULL: only inspect the image. Nothing uses it afterwards. */
     const struct mu_container_id *container;
 };
 
@@ -90,6 +95,9 @@ void nat_images_cancel(struct nat_image_wait *w);
 int nat_images_progress(const struct nat_image_wait *w,
                         uint64_t *out_mark,
                         struct mu_buf *text);
+
+/* The directory of the store, or NULL if this agent has never had an image. */
+const char *nat_images_dir(const struct nat_images *s);
 
 /* After a restart of the agent, record that this container still uses its image.
  * Containers without an image are accepted. */

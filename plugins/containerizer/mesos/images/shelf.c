@@ -597,7 +597,7 @@ int nat_shelf_use(const struct nat_shelf *shelf,
     if (rc == 0) {
         rc = nat_decode_config(text, len, out, err);
     }
-    if (rc == 0) {
+    if (rc == 0 && container[0] != '\0') {
         rc = point(shelf, path, digest, err);
     }
     touch(shelf, digest);

@@ -76,7 +76,7 @@ MU_NODISCARD int nat_shelf_name(const struct nat_shelf *shelf,
                                 struct mu_error *err);
 /* Record that a container uses an image, and read the image's configuration and the
  * paths of its layers. The caller also releases both after an error. Returns -ENOENT if a
- * part of the image was deleted. */
+ * part of the image was deleted. With the container "", nothing is recorded. */
 MU_NODISCARD int nat_shelf_use(const struct nat_shelf *shelf,
                                const char *container,
                                const char *digest,

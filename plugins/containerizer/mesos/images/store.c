@@ -284,7 +284,9 @@ void nat_store_use(struct nat_store *s,
     c->used_cb = cb;
     c->arg = arg;
     /* Record the use at once, so that nothing removes the image. */
-    nat_stock_use(&s->stock, container, digest, true);
+    if (container->s[0] != '\0') {
+        nat_stock_use(&s->stock, container, digest, true);
+    }
     nat_stock_touch(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
     change_begin(c);
 }

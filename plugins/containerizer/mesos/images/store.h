@@ -64,7 +64,7 @@ void nat_store_unpin(struct nat_store *s, const char *digest);
 
 /* Let a container use an image that is in the list. config is NULL after an error, and
  * valid during the callback. If the image's files were deleted from the disk, status is
- * -ENOENT, and the store forgets the image. */
+ * -ENOENT, and the store forgets the image. With an empty id, no use is recorded. */
 typedef void (*nat_store_used_cb)(void *arg,
                                   int status,
                                   const char *text,
