@@ -4,7 +4,8 @@ common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c'
 common_sources += files('docker/description.c', 'docker/engine_only.c', 'docker/fields.c', 'docker/params.c', 'docker/params_mount.c', 'docker/params_special.c', 'docker/values.c')
 
 # Code about images, networks and limits that the containerizers `docker` and `mesos` use. It needs jansson.
-plug_images = static_library('plug_images', 'codec_dns.c', 'codec_rlimits.c', 'docker/describe.c', 'docker/variables.c', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c', 'images/questions.c', 'task_dns.c',
+plug_images = static_library('plug_images', 'codec_dns.c', 'codec_rlimits.c', 'docker/describe.c', 'docker/hidden_data.c', 'docker/host_names.c', 'docker/variables.c',
+    'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c', 'images/questions.c', 'task_dns.c',
     kwargs: lib_kwargs, dependencies: dep_jansson)
 
 # The files of a volume. The command line links it too.

@@ -33,8 +33,8 @@ os.execve(sys.argv[1], sys.argv[1:], {**os.environ, "OF_THE_AGENT": "1"})
 
 
 class Both(Cluster):
-    def __init__(self):
-        super().__init__(two_processes=True, resources="cpus:64;mem:16384;disk:10000;ports:[31000-31999]")
+    def __init__(self, containerizers="docker,mesos"):
+        super().__init__(two_processes=True, resources="cpus:64;mem:16384;disk:10000;ports:[31000-31999]", agent_flags=[f"--containerizers={containerizers}"])
         self.dir.chmod(0o755)
         self.images, networks = self.dir / "images", self.dir / "networks"
         self.images.mkdir()
@@ -47,9 +47,10 @@ class Both(Cluster):
         subprocess.run(["mount", "--bind", self.dir / "resolv.conf", "/etc/resolv.conf"], check=True)  # in the mount namespace of with-dockerd
         agent = self.processes[1]
         agent.prefix = [sys.executable, "-c", ODD_AGENT]
-        agent.args += [f"--docker_registry={self.images}", f"--network_cni_config_dir={networks}"]
+        agent.args += [f"--docker_registry={self.images}", f"--network_cni_config_dir={networks}"] if containerizers != "docker" else []
 
     def __exit__(self, kind, value, trace):
+        subprocess.run(["umount", "/etc/resolv.conf"], check=True)
         for line in mounts_below(self.dir):
             subprocess.run(["umount", line.split()[1]], check=False, stderr=subprocess.DEVNULL)
         is_good = kind is SystemExit and not value.code  # cluster.main() ends in this way

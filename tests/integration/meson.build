@@ -161,6 +161,7 @@ scripts = [
     ['muster_api', 600, 'root docker'],
     ['name_server', 300, 'root debian_13'],
     ['native_images', 300, 'root'],
+    ['runtime_parity', 600, 'root docker'],
     ['network_filter', 300, 'root debian_13'],
     ['networks', 300, 'root'],
     ['no_router', 300, 'root debian_13'],

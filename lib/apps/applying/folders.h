@@ -38,4 +38,18 @@ struct plug_folder_calls {
     void (*follow_job)(void *instance, const struct mu_app *task, int64_t version_ms);
 };
 
+/* prepare() of the interface. Without the extension, there is nothing to wait for. */
+static inline bool plug_folders_prepare(const struct mu_host *host,
+                                        const struct mu_task_info *task,
+                                        plug_folders_cb cb,
+                                        void *arg)
+{
+    void *instance = NULL;
+    const struct plug_folder_calls *calls =
+        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+            ? host->find_interface(host, PLUG_FOLDERS_INTERFACE, &instance)
+            : NULL;
+    return calls != NULL && calls->prepare(instance, task, cb, arg);
+}
+
 #endif

@@ -35,7 +35,6 @@ dkr_driver_sources = dkr_log_files + files(
     'container/folders.c',
     'container/groups.c',
     'container/hook_runs.c',
-    'container/host_names.c',
     'container/naming.c',
     'container/orphans.c',
     'container/owner.c',

@@ -22,6 +22,9 @@ put_place(const struct nat_rootfs *rootfs, const char *inside, struct nat_out *o
 static uint32_t image_flags(const struct nat_launch *l)
 {
     const char *user = l->task->command.user;
+    if (l->docker_limits != NULL) {
+        return 0;
+    }
     /* Operators may allow a principal to run tasks only as certain users. A setuid
      * program in an image must not turn such a user into root. A task that names no user
      * needs no such protection, because only a principal that may run tasks as root can
@@ -44,7 +47,7 @@ static void put_image(const struct nat_launch *l, struct nat_out *out)
     for (size_t i = 0; i < r->argv.count; i++) {
         nat_out_text(out, NAT_KEY_ARG, r->argv.v[i]);
     }
-    for (size_t i = 0; i < r->volumes.count; i++) {
+    for (size_t i = 0; l->docker_limits == NULL && i < r->volumes.count; i++) {
         nat_out_text(out, NAT_KEY_DIRECTORY, r->volumes.v[i]);
     }
 }
@@ -151,9 +154,13 @@ static void put_groups(const struct nat_launch *l, struct nat_out *out)
 {
     struct nat_group_list groups;
     nat_cgroups_of(l->layout, l->id, &groups);
+    if (l->docker_limits != NULL) {
+        nat_cgroups_add_docker(l->layout, l->id, &groups);
+    }
     for (size_t i = 0; i < groups.count; i++) {
         uint8_t flags = (uint8_t)((groups.v[i].is_v2 ? NAT_CGROUP_V2 : 0u) |
-                                  (groups.v[i].has_memory ? NAT_CGROUP_MEMORY : 0u));
+                                  (groups.v[i].has_memory ? NAT_CGROUP_MEMORY : 0u) |
+                                  (groups.v[i].has_devices ? NAT_CGROUP_DEVICES : 0u));
         nat_out_pair(out, NAT_KEY_CGROUP, &flags, groups.v[i].path, NULL);
         if (l->rootfs != NULL) {
             nat_out_pair(out, NAT_KEY_VIEW, NULL, groups.v[i].name, groups.v[i].path);
@@ -163,8 +170,12 @@ static void put_groups(const struct nat_launch *l, struct nat_out *out)
         nat_out_pair(out, NAT_KEY_VIEW, NULL, "cpuset", l->layout->cpuset);
     }
     struct mu_pairs settings = {0};
-    nat_limits_make(l->layout, l->limits, l->id, &l->task->resources, &l->task->limits,
-                    &settings);
+    if (l->docker_limits != NULL) {
+        nat_limits_make_docker(l->layout, l->id, l->docker_limits, &settings);
+    } else {
+        nat_limits_make(l->layout, l->limits, l->id, &l->task->resources,
+                        &l->task->limits, &settings);
+    }
     for (size_t i = 0; i < settings.count; i++) {
         nat_out_pair(out, NAT_KEY_SETTING, NULL, settings.v[i].key, settings.v[i].value);
     }
@@ -229,7 +240,9 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
     nat_confine_encode(l->confine, out);
     nat_out_u64(out, NAT_KEY_OUTPUT_MAX, l->output_max);
     put_time_limit(l->task, out);
-    if (l->task->has_terminal) {
+    if (l->window != 0) {
+        nat_out_u64(out, NAT_KEY_WINDOW, l->window);
+    } else if (l->task->has_terminal) {
         uint64_t rows = l->task->terminal_rows, columns = l->task->terminal_columns;
         nat_out_u64(out, NAT_KEY_WINDOW,
                     (rows > 0 ? rows : 24) << 16 | (columns > 0 ? columns : 80));
@@ -248,8 +261,10 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
                     (l->rootfs != NULL && mu_pairs_get(&l->rootfs->env, "HOME") != NULL);
     nat_codec_user(l->user, has_home ? NULL : l->home, out);
     put_groups(l, out);
-    put_oom_score(l->task, out);
-    put_volumes(&l->task->container.volumes, out);
+    if (l->docker_limits == NULL) {
+        put_oom_score(l->task, out);
+        put_volumes(&l->task->container.volumes, out);
+    }
     if (l->rootfs != NULL) {
         put_image(l, out);
     } else {
@@ -257,7 +272,7 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
     }
     put_environment(l->path, l->rootfs, l->env,
                     l->rootfs != NULL ? l->inside : l->sandbox, NULL, out);
-    return nat_out_end(out);
+    return l->docker_limits != NULL ? !out->failed : nat_out_end(out);
 }
 
 bool nat_codec_program(const struct nat_program *p, struct nat_out *out)

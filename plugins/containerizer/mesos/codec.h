@@ -24,6 +24,10 @@ struct nat_launch {
     const char *inside;      /* where a container with an image sees its sandbox */
     const char *network_dir; /* NULL: the container uses the host's network */
     const char *resolvers;   /* see NAT_KEY_RESOLVERS; NULL: none */
+    /* For the type DOCKER: its limits. The frame then lacks its mounts and its OOM score,
+     * and is not ended. NULL for other containers. */
+    const struct dkr_limits *docker_limits;
+    uint32_t window; /* see NAT_KEY_WINDOW; 0: the task decides */
     const struct plug_user *user;
     const struct nat_layout *layout;
     const struct nat_limit_flags *limits;

@@ -13,6 +13,8 @@
 #include "container/network.h"
 #include "container/recovery.h"
 #include "container/supervisor.h"
+#include "containers/docker/describe.h"
+#include "docker_type/confinement.h"
 #include "exec/attach.h"
 #include "exec/exec.h"
 #include "images/ahead.h"
@@ -66,15 +68,31 @@ static int check_container(const struct nat_instance *n,
     return 0;
 }
 
+static int check_docker_type(const struct nat_instance *n,
+                             const struct mu_container_spec *spec,
+                             struct mu_error *err)
+{
+    const char *obstacle = n->confinement != NULL
+                               ? nat_confinement_obstacle(n->confinement)
+                               : "a containerizer that has started";
+    if (obstacle != NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "without Docker, a container of the type DOCKER needs %s",
+                       obstacle);
+    }
+    struct nat_docker *docker = NULL;
+    int rc = nat_docker_create(n, spec, NULL, &docker, err);
+    nat_docker_unref(docker);
+    return rc < 0 ? rc : 1;
+}
+
 static int containerizer_can_run(void *instance,
                                  const struct mu_container_spec *spec,
                                  struct mu_error *err)
 {
     const struct mu_task_info *t = spec->task;
     if (t->container.type == MU_CONTAINER_DOCKER) {
-        /* The result 0 means that this is not a native container. Another containerizer
-         * may run the task. */
-        return 0;
+        return check_docker_type(instance, spec, err);
     }
     int network = nat_container_check_network(instance, t, err);
     if (network < 0) {
@@ -120,9 +138,6 @@ static int containerizer_launch(void *instance,
     if (rc < 0) {
         return rc;
     }
-    if (rc == 0) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "not a native container");
-    }
     if (n->is_stopping) {
         return mu_fail(err, -ECANCELED, "the agent is stopping");
     }
@@ -132,6 +147,11 @@ static int containerizer_launch(void *instance,
     }
     nat_containers_use_label(n, spec->agent_label);
     struct nat_container *c = nat_driver_add(n, &spec->id, spec);
+    if (spec->task->container.type == MU_CONTAINER_DOCKER &&
+        (rc = nat_container_describe(c, spec, err)) < 0) {
+        nat_container_free(c);
+        return rc;
+    }
     c->launched_cb = cb;
     c->launched_arg = arg;
     const struct nat_event ev = {.type = NAT_EV_LAUNCH,
@@ -228,7 +248,7 @@ static struct nat_container *find_running(struct nat_instance *n,
     /* When the connection has ended, the supervisor is gone and the container has ended.
      * The state machine may still be in the state RUNNING. It is notified only after the
      * container's other programs, such as health checks, have ended. */
-    if (c == NULL || c->machine.state != NAT_IS_RUNNING || c->link == NULL) {
+    if (c == NULL || !nat_container_is_running(c)) {
         (void)mu_fail(err, -ESRCH, "container '%s' is not running", id->s);
         return NULL;
     }
@@ -275,8 +295,17 @@ static int containerizer_update(void *instance,
     struct inquiry *q = inquiry_create(c, arg);
     q->status_cb = cb;
     q->cpus_limit_milli = mu_resources_scalar(resources, "cpus");
-    nat_limits_make(layout_of(n, id->s), &n->limits, id->s, resources, NULL,
-                    &q->settings);
+    if (c->docker != NULL) {
+        struct dkr_limits limits = {0};
+        dkr_describe_limits(resources, NULL, n->limits.has_quota, &limits);
+        if (n->limits.has_swap_limit) {
+            limits.memory_and_swap_bytes = limits.memory_bytes;
+        }
+        nat_limits_make_docker(layout_of(n, id->s), id->s, &limits, &q->settings);
+    } else {
+        nat_limits_make(layout_of(n, id->s), &n->limits, id->s, resources, NULL,
+                        &q->settings);
+    }
     /* The kernel may take long to write a limit, for example when it has to free memory
      * first. */
     plug_jobs_work(&n->jobs, apply_limits, on_limits_applied, q);
@@ -333,10 +362,12 @@ static int containerizer_exec(void *instance,
             "the container's user is unknown, because the file '%s/image' is missing",
             c->state_dir);
     }
-    if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
-        return mu_fail(err, MU_E_INVALID, "no program is given");
+    if (c->task->container.type == MU_CONTAINER_DOCKER && c->docker == NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "the agent's flags no longer allow the container's settings");
     }
-    return nat_exec_begin(c, spec, events, arg, out_exec, err);
+    return nat_exec_begin(c, spec, &(struct nat_exec_options){0}, events, arg, out_exec,
+                          err);
 }
 
 static int containerizer_attach(void *instance,
@@ -379,9 +410,19 @@ static uint32_t containerizer_kinds(void *instance)
     /* An operator can install the programs while the agent runs. */
     if (n->has_namespaces && now_ms >= n->look_for_tools_ms) {
         n->has_image_tools = nat_tool_exists(n, "skopeo") && nat_tool_exists(n, "umoci");
+        n->can_confine =
+            n->confinement != NULL && nat_confinement_obstacle(n->confinement) == NULL;
         n->look_for_tools_ms = now_ms + 2000;
     }
-    return MU_RUNS_COMMANDS | (n->has_image_tools ? MU_RUNS_IMAGES : 0u);
+    return MU_RUNS_COMMANDS | (n->has_image_tools ? MU_RUNS_IMAGES : 0u) |
+           (n->has_image_tools && n->can_confine ? MU_RUNS_DOCKER_NATIVELY : 0u);
+}
+
+static uint32_t containerizer_abilities(void *instance)
+{
+    const struct nat_instance *n = instance;
+    return MU_CONTAINERIZER_EXEC |
+           (n->has_namespaces ? MU_CONTAINERIZER_PRIVATE_NETWORK : 0u);
 }
 
 const struct mu_containerizer_ops nat_ops = {
@@ -409,4 +450,5 @@ const struct mu_containerizer_ops nat_ops = {
     .terminal_close = nat_attach_close,
     .prepare = nat_ahead_begin,
     .resolve = nat_ahead_resolve,
+    .abilities = containerizer_abilities,
 };

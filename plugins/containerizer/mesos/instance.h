@@ -30,11 +30,13 @@
 #define NAT_METRIC_ROOT_ERRORS "containerizer/mesos/provisioner/remove_container_errors"
 
 struct mu_exec;
+struct nat_confinement;
 struct nat_container;
 struct nat_images;
 struct nat_link;
 struct nat_networks;
 struct nat_recovery;
+struct nat_run_client;
 struct nat_start;
 struct nat_tool;
 
@@ -70,6 +72,8 @@ struct nat_instance {
         int code;
     } protection;
     struct nat_confine confine;
+    struct nat_confinement *confinement; /* NULL: the plugin has not started */
+    struct nat_run_client *clients;      /* docker_type/client.c */
     uint64_t destroy_timeout_ms, output_max;
     struct nat_machine_config machine_config;
 
@@ -80,6 +84,7 @@ struct nat_instance {
     struct plug_questions questions; /* images/facts.c */
     /* Whether the programs for images are installed, and when to look again. */
     bool has_image_tools;
+    bool can_confine; /* the type DOCKER, as of the same look */
     uint64_t look_for_tools_ms;
     struct nat_networks *networks; /* NULL: the plugin has not started */
     struct nat_tool *tools;        /* running programs of tool.h */

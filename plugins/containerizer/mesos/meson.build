@@ -1,7 +1,8 @@
 # The supervisor, built as build/muster-container by the top-level meson.build. It depends only on libc. It is linked
 # statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
-muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/engine_test.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inherited.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
-    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/unpack.c', 'helper/volumes.c', 'helper/wire.c')
+muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/devices.c', 'helper/engine_test.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inherited.c', 'helper/init.c', 'helper/inside.c', 'helper/main.c',
+    'helper/mounts.c', 'helper/namespaces.c', 'helper/network.c', 'helper/new_network.c', 'helper/nursery.c',
+    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/seed.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/unpack.c', 'helper/volumes.c', 'helper/wire.c')
 foreach list : is_batched ? ['muster_container_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
@@ -13,7 +14,7 @@ if not sanitizing and cc.links('int main(void) { return 0; }', args: static_link
 endif
 
 # Code that both the plugin and muster-container need: frames, the state directory, /proc.
-native_shared_sources = files('helper/fault.c', 'helper/inside.c', 'helper/procs.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/wire.c')
+native_shared_sources = files('helper/fault.c', 'helper/inside.c', 'helper/new_network.c', 'helper/procs.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/wire.c')
 native_sources = native_shared_sources + files(
     'cgroups/cgroups.c',
     'cgroups/limits.c',
@@ -31,6 +32,14 @@ native_sources = native_shared_sources + files(
     'container/start.c',
     'container/supervisor.c',
     'containerizer.c',
+    'docker_type/apparmor.c',
+    'docker_type/client.c',
+    'docker_type/confinement.c',
+    'docker_type/entrance.c',
+    'docker_type/launch.c',
+    'docker_type/name_files.c',
+    'docker_type/preparation.c',
+    'docker_type/settings.c',
     'exec/attach.c',
     'exec/exec.c',
     'exec/exec_end.c',
@@ -65,10 +74,20 @@ native_sources = native_shared_sources + files(
     'user.c',
 )
 native_dep = declare_dependency(include_directories: '.', compile_args: '-DNAT_LIBEXECDIR="@0@"'.format(libexecdir))
-native_deps = [dep_images, dep_common, dep_jansson, dep_uv, native_dep, declare_dependency(link_with: mu_credentials)]
+native_deps = [dep_images, dep_map, dep_threads, dep_common, dep_jansson, dep_uv, native_dep, declare_dependency(link_with: mu_credentials)]
 if dep_seccomp.found()
     native_deps += [dep_seccomp, declare_dependency(compile_args: '-DNAT_HAS_SECCOMP')]
 else
     warning('libseccomp 2.5 is missing, so native tasks cannot have a seccomp profile. Install libseccomp-dev')
 endif
+docker_profile = '/dev/null'
+foreach path : dep_seccomp.found() ? get_option('docker_seccomp_profile') : []
+    docker_profile = docker_profile == '/dev/null' and fs.is_file(path) ? path : docker_profile
+endforeach
+if docker_profile == '/dev/null'
+    warning('Docker\'s seccomp profile is missing, so native containers cannot run the type DOCKER. Run scripts/install-packages build, or set -Ddocker_seccomp_profile')
+endif
+docker_profile_header = custom_target(output: 'docker_seccomp_profile.h', capture: true,
+    command: [find_program('docker_type/embed-profile'), docker_profile], depend_files: docker_profile == '/dev/null' ? [] : docker_profile)
+native_deps += declare_dependency(sources: docker_profile_header)
 plugin_list += {'containerizer_mesos': {'sources': native_sources, 'deps': native_deps}}

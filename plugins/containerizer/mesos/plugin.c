@@ -15,6 +15,9 @@
 #include "containerizer.h"
 #include "containers/codec_dns.h"
 #include "containers/containerizer_flags.h"
+#include "docker_type/client.h"
+#include "docker_type/confinement.h"
+#include "docker_type/entrance.h"
 #include "exec/exec.h"
 #include "images/ahead.h"
 #include "images/facts.h"
@@ -269,6 +272,13 @@ static int start(void *instance, struct mu_error *err)
     n->networks = nat_networks_create(n);
     learn_environment(n);
     find_cgroups(n, n->values, slice);
+    n->confinement = nat_confinement_create(n);
+    n->look_for_tools_ms = 0;
+    const char *obstacle = nat_confinement_obstacle(n->confinement);
+    if (obstacle != NULL) {
+        n->host->log(n->host, MU_INFO, "native containers cannot run the type DOCKER",
+                     "needs=%s", obstacle);
+    }
     uv_signal_init(n->loop, &n->child_ended);
     n->child_ended.data = n;
     /* From here on, stop() has to close the signal handle. */
@@ -306,6 +316,7 @@ static void stop(void *instance, mu_cb stopped_cb, void *arg)
     n->stopped_arg = arg;
     n->host->timer_cancel(n->host, n->protection.timer);
     n->protection.timer = NULL;
+    nat_clients_stop(n); /* it may signal a supervisor */
     nat_driver_stop(n);
     nat_execs_stop(n);
     nat_networks_stop(n->networks);
@@ -330,6 +341,7 @@ static void destroy(void *instance)
      * more. */
     nat_containers_visit(n, nat_container_free);
     nat_nursery_release(&n->nursery);
+    nat_confinement_destroy(n->confinement);
     nat_networks_destroy(n->networks);
     nat_images_destroy(n->images);
     free(n->root);
@@ -341,6 +353,7 @@ static void destroy(void *instance)
 }
 
 static const struct mu_interface interfaces[] = {
+    {PLUG_ENTRANCE_INTERFACE, &nat_entrance_calls},
     {PLUG_ENGINE_DIRS_INTERFACE, &nat_dirs_calls},
     {PLUG_FACTS_INTERFACE, &nat_facts_calls},
     {0},

@@ -175,7 +175,7 @@ static int fill_argv(const struct nat_spawn *s, struct child *c)
     }
     /* The helper gets no environment. It receives the task's environment in a frame
      * (helper/wire.h). */
-    c->helper = s->helper;
+    c->helper = s->file != NULL ? s->file : s->helper;
     return open("/dev/null", O_RDWR | O_CLOEXEC);
 }
 

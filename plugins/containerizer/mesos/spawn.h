@@ -16,10 +16,11 @@
 
 #include <muster/error.h>
 
-#define NAT_SPAWN_FDS 3
+#define NAT_SPAWN_FDS 4
 
 struct nat_spawn {
     const char *helper, *mode, *id;
+    const char *file; /* executed in place of `helper`; may be NULL */
     /* These become the helper's descriptors 3 and up. The caller still owns the
      * originals. */
     const int *fds;

@@ -101,11 +101,11 @@ static int find(const char *dir, uint64_t start, struct nat_fault *fault)
     nat_boot_id(boot);
     struct nat_spec spec = {.id = id, .label = label, .sandbox = sandbox, .boot = boot};
     int fd = open(dir, O_RDONLY | O_DIRECTORY);
-    assert_int_equal(nat_state_write_record(fd, &spec, getpid(), start), 0);
+    assert_int_equal(nat_state_write_record(fd, "record", &spec, getpid(), start), 0);
     close(fd);
     char *buf = NULL;
     struct nat_spec record = {0};
-    int rc = nat_enter_find(dir, &buf, &record, fault);
+    int rc = nat_enter_find(dir, "record", &buf, &record, fault);
     nat_spec_release(&record);
     free(buf);
     return rc;
@@ -121,7 +121,7 @@ static void container_whose_pid_was_reused_is_not_entered(void **state)
     char *buf = NULL;
     struct nat_spec record = {0};
     /* There is no record. */
-    assert_int_equal(nat_enter_find(dir, &buf, &record, &fault), -ESRCH);
+    assert_int_equal(nat_enter_find(dir, "record", &buf, &record, &fault), -ESRCH);
     assert_int_equal(nat_proc_read(getpid(), &own), 0);
     assert_int_equal(find(dir, own.start, &fault), 0);
     assert_int_equal(find(dir, own.start + 1, &fault), -ESRCH);

@@ -303,7 +303,7 @@ static void reused_pid_is_not_trusted(void **state)
     nat_boot_id(boot);
     struct nat_spec spec = {
         .id = id, .label = label, .sandbox = sandbox, .flags = NAT_FORKED, .boot = boot};
-    assert_int_equal(nat_state_write_record(dir_fd, &spec, bystander, 1), 0);
+    assert_int_equal(nat_state_write_record(dir_fd, "record", &spec, bystander, 1), 0);
     close(dir_fd);
     kit_recover(k, c1, 1, true);
     assert_false(kit_find_recovered(k, "c1")->is_running);

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "containers/docker/hidden_data.h"
 #include "containers/docker/text.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -169,21 +170,6 @@ static void search_submounts(void *arg)
 
 /* ---- the volumes of the image ---- */
 
-/* The target of the mount through which the container would see `path`, or NULL. */
-static const char *mount_above(const struct mu_strings *targets, const char *path)
-{
-    const char *nearest = NULL;
-    for (size_t i = 0; i < targets->count; i++) {
-        size_t len = strlen(targets->v[i]);
-        if (strncmp(path, targets->v[i], len) == 0 &&
-            (path[len] == '\0' || path[len] == '/') &&
-            (nearest == NULL || len > strlen(nearest))) {
-            nearest = targets->v[i];
-        }
-    }
-    return nearest;
-}
-
 void dkr_submounts_find_hidden(const char *create_body,
                                const struct mu_strings *declared,
                                struct mu_strings *out)
@@ -191,23 +177,7 @@ void dkr_submounts_find_hidden(const char *create_body,
     struct dkr_submounts s = {0};
     json_auto_t *root = json_loads(create_body, 0, NULL);
     read_mounts(&s, json_object_get(root, "HostConfig"));
-    for (size_t i = 0; i < declared->count; i++) {
-        const char *path = declared->v[i];
-        const char *above = mount_above(&s.targets, path);
-        const char *keeper = mount_above(&s.keepers, path);
-        if (above == NULL || keeper == NULL || !dkr_equal(above, keeper)) {
-            continue;
-        }
-        const char *rest = path + strlen(keeper);
-        if (rest[strspn(rest, "/")] != '\0') {
-            mu_auto_free char *text = plug_format(
-                "The image declares '%.200s' as a VOLUME, so the data there is not "
-                "stored in the volume at '%.200s', and is lost with the task. To keep "
-                "it, add a volume whose container path is exactly '%.200s'.",
-                path, keeper, path);
-            mu_strings_add(out, text);
-        }
-    }
+    dkr_hidden_data_find(&s.targets, &s.keepers, declared, out);
     forget_mounts(&s);
 }
 

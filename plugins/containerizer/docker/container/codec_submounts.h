@@ -16,9 +16,7 @@ void dkr_submounts_cover(struct dkr_container *c, void (*next)(struct dkr_contai
 /* After this call, `next` does not run. */
 void dkr_submounts_cancel(struct dkr_container *c);
 
-/* The engine mounts a volume of its own at each path that the image has `declared` as a
- * VOLUME, unless the container has a mount at exactly that path. Append to `out` a
- * warning for each one that hides a part of a writable volume. Pure; any thread. */
+/* dkr_hidden_data_find() for the mounts of a create call. Pure; any thread. */
 void dkr_submounts_find_hidden(const char *create_body,
                                const struct mu_strings *declared,
                                struct mu_strings *out);

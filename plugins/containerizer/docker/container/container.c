@@ -199,3 +199,29 @@ void dkr_report_destroyed(struct dkr_container *c, int status, const char *text)
         free(wait);
     }
 }
+
+bool dkr_container_any_holds_name(const void *instance,
+                                  const struct mu_task_info *task,
+                                  const char *name)
+{
+    const struct dkr_instance *in = instance;
+    for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
+        /* After a reboot, each replica that has exited must still get a number of its
+         * own. */
+        bool counts = c->machine.state < DKR_DRAIN || in->is_recovering;
+        if (counts && dkr_host_name_is_held(c->task, c->host_name.s, task, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void dkr_container_keep_host_name(struct dkr_container *c, const char *name)
+{
+    const struct dkr_name_holders holders = {dkr_container_any_holds_name, c->in};
+    if (!c->has_kept_host_name &&
+        dkr_host_names_keep(c->in->host, &holders, c->task, name)) {
+        c->has_kept_host_name = true;
+        memcpy(c->host_name.s, name, sizeof(c->host_name.s));
+    }
+}

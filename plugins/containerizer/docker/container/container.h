@@ -7,8 +7,8 @@
 #ifndef DKR_CONTAINER_H
 #define DKR_CONTAINER_H
 
+#include "containers/docker/host_names.h"
 #include "containers/images/credentials.h"
-#include "host_names.h"
 #include "instance.h"
 #include "machine.h"
 #include "output/logs.h"
@@ -130,5 +130,12 @@ void dkr_report_recovered(struct dkr_container *c,
 void dkr_report_recovery_over(struct dkr_instance *in, int status, const char *text);
 void dkr_report_exited(struct dkr_container *c, const struct mu_container_exit *how);
 void dkr_report_destroyed(struct dkr_container *c, int status, const char *text);
+
+/* For struct dkr_name_holders. */
+bool dkr_container_any_holds_name(const void *instance,
+                                  const struct mu_task_info *task,
+                                  const char *name);
+/* The engine reports this host name for a container that has started. */
+void dkr_container_keep_host_name(struct dkr_container *c, const char *name);
 
 #endif

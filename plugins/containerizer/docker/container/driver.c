@@ -527,7 +527,8 @@ int dkr_container_launch(struct dkr_instance *in,
         return mu_fail(err, -EEXIST, "container '%s' exists already", spec->id.s);
     }
     const char *partner = NULL;
-    const struct dkr_host_name host_name = dkr_host_names_choose(in, spec->task);
+    const struct dkr_name_holders holders = {dkr_container_any_holds_name, in};
+    const struct dkr_host_name host_name = dkr_host_names_choose(&holders, spec->task);
     int rc = dkr_partner_find(in, spec->task, &partner, err);
     if (rc < 0 || (rc = dkr_naming_check(in, spec->task, err)) < 0 ||
         (rc = build(in, spec, false, host_name.s, &built, &body, err)) < 0) {

@@ -139,7 +139,7 @@ static void find_oom_cause(const struct dkr_container *c,
 static void learn_from_inspect(struct dkr_container *c, const struct dkr_inspect *inspect)
 {
     if (inspect->was_started) {
-        dkr_host_names_keep(c, inspect->host_name);
+        dkr_container_keep_host_name(c, inspect->host_name);
     }
     if (!inspect->is_running) {
         dkr_logs_set_end(c->logs, inspect->finished_wall_ms);

@@ -30,16 +30,9 @@ static void on_folders_ready(void *arg, const char *failure)
 
 void dkr_folders_await(struct dkr_container *c, void (*next)(struct dkr_container *c))
 {
-    const struct mu_host *host = c->in->host;
-    void *instance = NULL;
-    const struct plug_folder_calls *calls =
-        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
-            ? host->find_interface(host, PLUG_FOLDERS_INTERFACE, &instance)
-            : NULL;
     c->folder_wait = PLUG_NEW(struct dkr_folder_wait);
     *c->folder_wait = (struct dkr_folder_wait){c, next};
-    if (calls == NULL ||
-        !calls->prepare(instance, c->task, on_folders_ready, c->folder_wait)) {
+    if (!plug_folders_prepare(c->in->host, c->task, on_folders_ready, c->folder_wait)) {
         on_folders_ready(c->folder_wait, NULL);
     }
 }

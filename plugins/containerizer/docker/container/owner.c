@@ -9,6 +9,7 @@
 #include "base/parse.h"
 #include "codec_submounts.h"
 #include "containers/docker/describe.h"
+#include "containers/docker/hidden_data.h"
 #include "containers/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
@@ -349,8 +350,8 @@ static bool warn_of_volumes(struct dkr_owner *o)
         dkr_submounts_find_hidden(o->c->create_body, &o->image_volumes, &o->warnings);
     }
     for (size_t i = 0; i < o->warnings.count; i++) {
-        h->log(h, MU_WARN, "a VOLUME of the image hides a part of the task's volume",
-               "task=%s reason=%s", o->task->id.s, o->warnings.v[i]);
+        h->log(h, MU_WARN, DKR_HIDDEN_DATA_WARNING, "task=%s reason=%s", o->task->id.s,
+               o->warnings.v[i]);
     }
     return o->warnings.count > 0;
 }

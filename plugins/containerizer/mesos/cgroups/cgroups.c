@@ -137,6 +137,19 @@ static void find_cpuset(const struct nat_cgroups_config *config, struct nat_layo
     }
 }
 
+/* Name the root group of a v1 hierarchy that this agent may write, or leave `out` empty.
+ */
+static void
+name_v1(const struct nat_cgroups_config *config, const char *controller, char *out)
+{
+    char dir[NAT_CGROUP_PATH_MAX];
+    if (nat_join(dir, sizeof(dir), config->hierarchy, controller) == 0 &&
+        exists(dir, "cgroup.procs") && access(dir, W_OK) == 0) {
+        /* If the path does not fit, it is "". */
+        (void)nat_join(out, sizeof(((struct nat_layout *)NULL)->pids), dir, config->root);
+    }
+}
+
 static void detect_v1(const struct nat_cgroups_config *config,
                       struct nat_layout *out,
                       struct mu_buf *missing)
@@ -152,6 +165,8 @@ static void detect_v1(const struct nat_cgroups_config *config,
         out->has_joint_cpu = true;
     }
     find_cpuset(config, out);
+    name_v1(config, "devices", out->devices);
+    name_v1(config, "pids", out->pids);
 }
 
 /* Return true if the group has processes. Returns false for the top group of the host,
@@ -166,14 +181,14 @@ static bool holds_processes(const char *level)
            plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
 }
 
-/* Enable the cpu and memory controllers for the child groups of `level`. Errors are
+/* Enable the controllers for the child groups of `level`. Errors are
  * ignored here, because detect_v2() checks afterwards which controllers are enabled.
  * Do not change a group that has processes, such as the top group of a container in which
  * the agent runs. For such a group, the kernel would refuse the memory controller but
  * accept the cpu controller. After that, no process could enter the child groups. */
 static void enable_v2(const char *level)
 {
-    static const char *const controllers[] = {"+cpu", "+memory"};
+    static const char *const controllers[] = {"+pids", "+cpu", "+memory"};
     char path[NAT_CGROUP_PATH_MAX];
     if (holds_processes(level)) {
         return;
@@ -367,6 +382,7 @@ static void add_group(struct nat_group_list *out,
     out->v[i].name = name;
     out->v[i].is_v2 = name[0] == '\0';
     out->v[i].has_memory = has_memory;
+    out->v[i].has_devices = false;
 }
 
 void nat_cgroups_of(const struct nat_layout *layout,
@@ -378,6 +394,18 @@ void nat_cgroups_of(const struct nat_layout *layout,
     add_group(out, layout->cpu, id, layout->has_joint_cpu ? "cpu,cpuacct" : "cpu", false);
     add_group(out, layout->cpuacct, id, "cpuacct", false);
     add_group(out, layout->memory, id, "memory", true);
+}
+
+void nat_cgroups_add_docker(const struct nat_layout *layout,
+                            const char *id,
+                            struct nat_group_list *io)
+{
+    add_group(io, layout->pids, id, "pids", false);
+    add_group(io, layout->devices, id, "devices", false);
+    /* With v2, the only group is the last one too. */
+    if (layout->is_v2 ? io->count > 0 : layout->devices[0] != '\0') {
+        io->v[io->count - 1].has_devices = true;
+    }
 }
 
 bool nat_cgroups_has(const struct nat_layout *layout, const char *id)

@@ -44,13 +44,17 @@ struct nat_group_list {
     struct {
         char path[NAT_CGROUP_PATH_MAX];
         const char *name; /* of the hierarchy, such as "memory"; "" for v2 */
-        bool is_v2, has_memory;
-    } v[4];
+        bool is_v2, has_memory, has_devices;
+    } v[6];
     size_t count;
 };
 void nat_cgroups_of(const struct nat_layout *layout,
                     const char *id,
                     struct nat_group_list *out);
+/* Append the further groups of a container of the type DOCKER. */
+void nat_cgroups_add_docker(const struct nat_layout *layout,
+                            const char *id,
+                            struct nat_group_list *io);
 
 /* Does the container have its groups in this layout? Any thread. */
 bool nat_cgroups_has(const struct nat_layout *layout, const char *id);

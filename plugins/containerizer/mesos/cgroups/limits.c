@@ -161,3 +161,85 @@ void nat_limits_make(const struct nat_layout *layout,
         put_memory(layout, flags->has_swap_limit, id, soft, hard, out_settings);
     }
 }
+
+/* ---- the type DOCKER ---- */
+
+static void put_docker_cpu(const struct nat_layout *l,
+                           const char *id,
+                           const struct dkr_limits *limits,
+                           struct mu_pairs *out)
+{
+    int64_t shares = clamp(limits->cpu_shares.value, SHARES_MIN, SHARES_MAX);
+    int64_t period =
+        limits->cpu_period_us.value > 0 ? limits->cpu_period_us.value : PERIOD_US;
+    int64_t quota = limits->cpu_quota_us.value;
+    if (limits->nano_cpus.value > 0) {
+        period = PERIOD_US;
+        quota = clamp(limits->nano_cpus.value / (1000000000 / PERIOD_US), QUOTA_MIN_US,
+                      INT64_MAX);
+    }
+    if (limits->cpu_shares.value > 0 && l->is_v2) {
+        put_number(out, l->unified, id, "cpu.weight",
+                   clamp(shares * WEIGHT_PER_CPU / SHARES_PER_CPU, 1, WEIGHT_MAX));
+    } else if (limits->cpu_shares.value > 0) {
+        put_number(out, l->cpu, id, "cpu.shares", shares);
+    }
+    if (quota > 0 && l->is_v2) {
+        char text[48];
+        snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, quota, period);
+        put(out, l->unified, id, "cpu.max", text);
+    } else if (quota > 0) {
+        put_number(out, l->cpu, id, "cpu.cfs_period_us", period);
+        put_number(out, l->cpu, id, "cpu.cfs_quota_us", quota);
+    }
+}
+
+static void put_docker_memory(const struct nat_layout *l,
+                              const char *id,
+                              const struct dkr_limits *limits,
+                              struct mu_pairs *out)
+{
+    const char *parent = l->is_v2 ? l->unified : l->memory;
+    int64_t memory = limits->memory_bytes.value;
+    /* By default, a container may use as much swap as memory. */
+    int64_t sum = limits->memory_and_swap_bytes.value != 0
+                      ? limits->memory_and_swap_bytes.value
+                      : 2 * clamp(memory, 0, INT64_MAX / 2);
+    if (limits->reserved_bytes.value > 0) {
+        put_number(out, parent, id,
+                   l->is_v2 ? "memory.low" : "memory.soft_limit_in_bytes",
+                   limits->reserved_bytes.value);
+    }
+    /* v2 has no such setting, so Docker leaves it out there too. */
+    if (limits->swappiness.is_given && limits->swappiness.value >= 0 && !l->is_v2) {
+        put_number(out, parent, id, "memory.swappiness", limits->swappiness.value);
+    }
+    if (memory <= 0) {
+        return;
+    }
+    if (l->has_swap && !l->is_v2) {
+        /* In an update, the earlier sum may be below the new memory limit. */
+        put_number(out, parent, id, "memory.memsw.limit_in_bytes", -1);
+    }
+    put_number(out, parent, id, l->is_v2 ? "memory.max" : "memory.limit_in_bytes",
+               memory);
+    if (l->has_swap && sum > 0) {
+        put_number(out, parent, id,
+                   l->is_v2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes",
+                   l->is_v2 ? sum - memory : sum);
+    }
+}
+
+void nat_limits_make_docker(const struct nat_layout *layout,
+                            const char *id,
+                            const struct dkr_limits *limits,
+                            struct mu_pairs *out_settings)
+{
+    put_docker_cpu(layout, id, limits, out_settings);
+    put_docker_memory(layout, id, limits, out_settings);
+    if (limits->pids.value > 0) {
+        /* Without that controller, the write fails, and so does the launch. */
+        put_number(out_settings, layout->is_v2 ? layout->unified : layout->pids, id,
+                   "pids.max", limits->pids.value);
+    }
+}

@@ -12,6 +12,8 @@
 
 #include <muster/task.h>
 
+#include "containers/docker/description.h"
+
 #define NAT_MEMORY_MIN_BYTES (INT64_C(32) << 20)
 
 /* The paths of this host's cgroups. A path is empty if the group is missing, or the agent
@@ -31,6 +33,9 @@ struct nat_layout {
     /* v1: the agent's own group in the hierarchy cpuset. Containers stay in that group.
      */
     char cpuset[256];
+    /* v1: parents of further groups, which only containers of the type DOCKER have. The
+     * first such container creates the parents. */
+    char devices[256], pids[256];
     bool has_joint_cpu; /* v1: cpu and cpuacct are one hierarchy */
 };
 
@@ -48,6 +53,11 @@ void nat_limits_make(const struct nat_layout *layout,
                      const struct mu_resources *resources,
                      const struct mu_limits *limits,
                      struct mu_pairs *out_settings);
+/* The same for a container of the type DOCKER, with Docker's defaults. */
+void nat_limits_make_docker(const struct nat_layout *layout,
+                            const char *id,
+                            const struct dkr_limits *limits,
+                            struct mu_pairs *out_settings);
 /* The requested memory in bytes. 0: none is requested. */
 int64_t nat_limits_memory_bytes(const struct mu_resources *resources);
 /* The task's own memory limit, or else the requested memory. 0: there is no limit. */

@@ -224,6 +224,13 @@ void nat_confine_encode(const struct nat_confine *c, struct nat_out *out)
             nat_out_bytes(out, NAT_KEY_RLIMIT, &r, sizeof(r));
         }
     }
+    if (c->apparmor != NULL) {
+        nat_out_text(out, NAT_KEY_APPARMOR, c->apparmor);
+    }
+    if (c->second_filter != NULL && c->second_filter->len > 0) {
+        nat_out_bytes(out, NAT_KEY_SECOND_FILTER, c->second_filter->code,
+                      c->second_filter->len);
+    }
     if (c->filter.len > 0) {
         nat_out_bytes(out, NAT_KEY_FILTER, c->filter.code, c->filter.len);
     }

@@ -18,6 +18,9 @@ struct nat_confine {
     bool no_new_privs;
     struct nat_filter filter;
     struct plug_rlimits rlimits;
+    /* Only for the type DOCKER, and not owned. Each may be NULL. */
+    const char *apparmor;
+    const struct nat_filter *second_filter;
     /* The values of --seccomp_config_dir and --seccomp_profile_name, or NULL. The flags
      * own these strings. */
     const char *profile_dir, *profile_name;

@@ -6,6 +6,11 @@
 #include <sys/stat.h>
 
 #include "cgroups/cgroups.h"
+#include "containers/docker/host_names.h"
+#include "containers/docker/variables.h"
+#include "docker_type/client.h"
+#include "docker_type/preparation.h"
+#include "docker_type/settings.h"
 #include "images/images.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
@@ -68,8 +73,86 @@ struct nat_container *nat_container_create(struct nat_instance *n,
     return c;
 }
 
+static bool
+any_holds_name(const void *instance, const struct mu_task_info *task, const char *name)
+{
+    const struct nat_instance *n = instance;
+    for (size_t b = 0; b < NAT_BUCKETS; b++) {
+        for (const struct nat_container *c = n->buckets[b]; c != NULL; c = c->next) {
+            /* A recovered container has its name only in the settings from its image. */
+            const char *held =
+                c->docker != NULL ? c->docker->description.host_name : NULL;
+            held = c->rootfs != NULL ? c->rootfs->host_name : held;
+            if (held != NULL && c->machine.state < NAT_IS_EXITED &&
+                dkr_host_name_is_held(c->task, held, task, name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Docker's default is the first 12 digits of its id for the container. */
+static struct dkr_host_name default_host_name(const struct mu_container_id *id)
+{
+    struct dkr_host_name name = {0};
+    size_t len = 0;
+    for (const char *at = id->s; *at != '\0' && len < sizeof(name.s) - 1; at++) {
+        if (*at != '-') {
+            name.s[len++] = *at;
+        }
+    }
+    return name;
+}
+
+int nat_container_describe(struct nat_container *c,
+                           const struct mu_container_spec *spec,
+                           struct mu_error *err)
+{
+    const struct dkr_name_holders holders = {any_holds_name, c->n};
+    struct dkr_host_name name = dkr_host_names_choose(&holders, spec->task);
+    if (name.s[0] == '\0') {
+        name = default_host_name(&c->id);
+    }
+    int rc = nat_docker_create(c->n, spec, name.s, &c->docker, err);
+    if (rc == 0) {
+        mu_pairs_release(&c->env);
+        nat_docker_environment(c->docker, &c->env);
+    }
+    return rc;
+}
+
+void nat_container_keep_host_name(const struct nat_container *c)
+{
+    const struct dkr_name_holders holders = {any_holds_name, c->n};
+    if (c->rootfs != NULL && c->rootfs->host_name != NULL) {
+        /* Most containers have no such name. */
+        (void)dkr_host_names_keep(c->n->host, &holders, c->task, c->rootfs->host_name);
+    }
+}
+
+bool nat_container_is_running(const struct nat_container *c)
+{
+    return c->machine.state == NAT_IS_RUNNING && c->link != NULL;
+}
+
+const char *nat_container_inside(const struct nat_container *c)
+{
+    return c->docker != NULL ? c->docker->description.sandbox_directory
+                             : c->n->sandbox_directory;
+}
+
+struct nat_namespaces nat_container_namespaces(const struct nat_container *c)
+{
+    return c->docker != NULL ? nat_docker_namespaces(c->docker)
+                             : nat_rights_namespaces(c->task);
+}
+
 void nat_container_free(struct nat_container *c)
 {
+    nat_preparation_cancel(c);
+    nat_client_on_launched(c, "the container is gone");
+    nat_docker_unref(c->docker);
     PLUG_UNLINK(&c->n->buckets[bucket_of(c->id.s)], c);
     count_roots(c, -1);
     mu_task_info_unref(c->task);
@@ -176,6 +259,13 @@ void nat_report_launched(struct nat_container *c, int code, const char *text)
     const struct mu_container_status status = status_of(c);
     mu_launched_cb cb = c->launched_cb;
     c->launched_cb = NULL;
+    if (cb != NULL && c->docker != NULL) {
+        text = code < 0 ? dkr_variables_hide(c->task, text) : text;
+        nat_client_on_launched(c, code < 0 ? text : NULL);
+    }
+    if (cb != NULL && code == 0) {
+        nat_container_keep_host_name(c);
+    }
     /* nat_report_stopped() calls this function for all containers, and most of them have
      * no launch in progress. */
     if (cb != NULL) {

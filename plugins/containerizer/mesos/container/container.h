@@ -11,8 +11,10 @@
 #include "machine.h"
 #include "rights.h"
 
+struct nat_docker;
 struct nat_image_wait;
 struct nat_network;
+struct nat_preparation;
 struct nat_rootfs;
 struct nat_start;
 
@@ -33,6 +35,12 @@ struct nat_container {
     char *sandbox, *label, *state_dir;
     struct mu_pairs env;
     int64_t cpus_limit_milli;
+    /* For the type DOCKER. NULL for other types, and if the settings of a recovered
+     * container are no longer valid. */
+    struct nat_docker *docker;
+    struct nat_preparation *preparation; /* NULL: it does not wait for that */
+    struct nat_run_client *client;       /* NULL: none, or the launch is over */
+    bool had_client;
     struct nat_rights rights;
     /* The settings from the container's image. NULL if there is no image, or if the image
      * is not ready yet. */
@@ -76,6 +84,18 @@ struct nat_container *nat_container_find(struct nat_instance *n, const char *id)
 struct nat_container *nat_container_create(struct nat_instance *n,
                                            const struct mu_container_id *id,
                                            const struct mu_container_spec *spec);
+/* Give a container of the type DOCKER its settings and its environment. */
+MU_NODISCARD int nat_container_describe(struct nat_container *c,
+                                        const struct mu_container_spec *spec,
+                                        struct mu_error *err);
+/* Store the host name of a container that has started, if its volumes need that. */
+void nat_container_keep_host_name(const struct nat_container *c);
+/* False as soon as the supervisor is gone, even if the state machine does not know yet.
+ */
+bool nat_container_is_running(const struct nat_container *c);
+/* Where a container with an image sees its sandbox. */
+const char *nat_container_inside(const struct nat_container *c);
+struct nat_namespaces nat_container_namespaces(const struct nat_container *c);
 /* Remove the container from the table and free its memory. */
 void nat_container_free(struct nat_container *c);
 /* A container's group has come, gone or changed. Call nat_cgroups_protect() soon, once

@@ -6,8 +6,13 @@
 
 #include "codec.h"
 #include "container.h"
+#include "containers/docker/describe.h"
 #include "containers/handover.h"
 #include "containers/images/credentials.h"
+#include "docker_type/client.h"
+#include "docker_type/confinement.h"
+#include "docker_type/preparation.h"
+#include "docker_type/settings.h"
 #include "helper/state_dir.h"
 #include "images/images.h"
 #include "kit/alloc.h"
@@ -33,18 +38,38 @@ struct rights_request {
     int code, handover_code;
 };
 
+static int find_docker_rights(struct rights_request *r)
+{
+    const struct nat_container *c = r->c;
+    int is_of_task = dkr_describe_user(r->task, c->docker->description.user, &r->err);
+    if (is_of_task < 0) {
+        return is_of_task;
+    }
+    r->rights.has_user = true;
+    int rc = nat_docker_find_user(c->docker, &c->rootfs->layers,
+                                  is_of_task > 0 ? r->task->command.user : NULL,
+                                  c->rootfs->user, &r->rights.user, &r->err);
+    return rc < 0
+               ? rc
+               : nat_confinement_find(c->n->confinement, c->docker, &r->rights, &r->err);
+}
+
+static int find_mesos_rights(struct rights_request *r)
+{
+    const struct nat_rootfs *image = r->c->rootfs;
+    int rc = 0;
+    if (image != NULL) {
+        rc = nat_passwd_find(&image->layers, r->task->command.user, image->user,
+                             &r->rights.user, &r->err);
+        r->rights.has_user = rc == 0;
+    }
+    return rc < 0 ? rc : nat_rights_find(&r->c->n->confine, r->task, &r->rights, &r->err);
+}
+
 static void find_rights(void *arg)
 {
     struct rights_request *r = arg;
-    const struct nat_rootfs *image = r->c->rootfs;
-    if (image != NULL) {
-        r->code = nat_passwd_find(&image->layers, r->task->command.user, image->user,
-                                  &r->rights.user, &r->err);
-        r->rights.has_user = r->code == 0;
-    }
-    if (r->code == 0) {
-        r->code = nat_rights_find(&r->c->n->confine, r->task, &r->rights, &r->err);
-    }
+    r->code = r->c->docker != NULL ? find_docker_rights(r) : find_mesos_rights(r);
     if (r->code == 0) {
         r->handover_code =
             plug_hand_over(r->task, r->c->sandbox, &r->rights.user, &r->err);
@@ -266,7 +291,9 @@ on_image(void *arg, int status, const char *text, const struct nat_image *image)
     struct nat_container *c = arg;
     struct mu_error err;
     if (status == 0) {
-        status = nat_rootfs_create(image, &c->task->command, &c->rootfs, &err);
+        status = c->docker != NULL
+                     ? nat_docker_rootfs(c->docker, image, &c->rootfs, &err)
+                     : nat_rootfs_create(image, &c->task->command, &c->rootfs, &err);
         text = status < 0 ? err.text : "";
     }
     if (status == 0 && image->stop_signal != NULL && c->rootfs->stop_signal == 0) {
@@ -274,7 +301,12 @@ on_image(void *arg, int status, const char *text, const struct nat_image *image)
                         "STOPSIGNAL of an image is no signal, so its task gets SIGTERM",
                         "container=%s image=%s", c->id.s, c->task->container.image);
     }
-    report_image(c, status, text);
+    if (status == 0 && c->docker != NULL && !c->n->is_stopping) {
+        c->image_wait = NULL;
+        nat_preparation_begin(c, report_image);
+    } else {
+        report_image(c, status, text);
+    }
 }
 
 /* Request the image. The container's state machine (machine.h) gets NAT_EV_IMAGE later,
@@ -299,6 +331,7 @@ static void on_cancelled(void *arg)
 static void image_cancel(struct nat_container *c)
 {
     nat_images_cancel(c->image_wait);
+    nat_preparation_cancel(c);
     c->image_wait = NULL;
     /* The machine is in the middle of a step, so deliver the event in the next loop
      * iteration. The container exists until then. */
@@ -386,6 +419,8 @@ static void stop_one(struct nat_container *c)
      * an agent without a work_dir: its supervisors end their containers when the
      * connection closes. */
     stop_timer(c);
+    nat_preparation_cancel(c);
+    nat_client_on_launched(c, "the agent is stopping");
     nat_link_close(c->link);
     nat_link_close(c->cleaner);
     c->link = c->cleaner = NULL;

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "containers/task_network.h"
+#include "docker_type/settings.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "machine.h"
+#include "network/config_dir.h"
 #include "network/networks.h"
 #include "network/resolvers.h"
 
@@ -31,6 +33,24 @@ static bool is_shared(const struct mu_task_info *task)
 static const struct mu_container_info *info_of(const struct mu_task_info *task)
 {
     return is_shared(task) ? &task->executor->container : &task->container;
+}
+
+/* The network that CNI plugins connect the container to, or NULL. */
+static const char *network_name_of(const struct nat_container *c)
+{
+    const struct mu_container_info *info = info_of(c->task);
+    if (c->docker != NULL) {
+        const char *name = c->docker->description.network;
+        if (strcmp(name, "host") == 0 || strcmp(name, "none") == 0) {
+            return NULL;
+        }
+        return strcmp(name, MU_PRIVATE_NETWORK) == 0 ? MU_PRIVATE_NETWORK
+                                                     : NAT_DEFAULT_BRIDGE;
+    }
+    if (!has_network(info)) {
+        return NULL;
+    }
+    return info->network_name != NULL ? info->network_name : BRIDGE_NAME;
 }
 
 int nat_container_check_network(const struct nat_instance *n,
@@ -112,17 +132,14 @@ on_joined(void *arg, int status, const char *text, struct nat_network *network)
         then(c);
         return;
     }
-    (void)mu_fail(&err, status, "join the network '%s': %s",
-                  info_of(c->task)->network_name != NULL ? info_of(c->task)->network_name
-                                                         : BRIDGE_NAME,
-                  text);
+    (void)mu_fail(&err, status, "join the network '%s': %s", network_name_of(c), text);
     fail(c, status, err.text);
 }
 
 void nat_container_connect(struct nat_container *c, void (*then)(struct nat_container *c))
 {
     const struct mu_container_info *info = info_of(c->task);
-    if (!has_network(info)) {
+    if (network_name_of(c) == NULL) {
         then(c);
         return;
     }
@@ -131,8 +148,8 @@ void nat_container_connect(struct nat_container *c, void (*then)(struct nat_cont
     char *resolvers = nat_resolvers_of_task(c->task);
     const struct nat_network_ask ask = {
         .key = key.s,
-        .name = info->network_name != NULL ? info->network_name : BRIDGE_NAME,
-        .ports = &info->ports,
+        .name = network_name_of(c),
+        .ports = c->docker != NULL ? &c->docker->description.ports : &info->ports,
         .hostname = info->hostname,
         .resolvers = resolvers,
         .private_task = plug_task_member(c->task) != NULL ? c->task : NULL,
@@ -226,7 +243,8 @@ void nat_container_disconnect(struct nat_container *c,
 
 void nat_container_reconnect(struct nat_container *c)
 {
-    if (has_network(info_of(c->task))) {
+    /* The settings of the type DOCKER may no longer be valid, so always look. */
+    if (c->task->container.type == MU_CONTAINER_DOCKER || network_name_of(c) != NULL) {
         struct mu_container_id key;
         key_of(c, &key);
         c->network = nat_network_rejoin(c->n->networks, key.s);

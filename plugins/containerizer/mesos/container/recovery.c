@@ -271,6 +271,14 @@ int nat_recover(struct nat_instance *n,
         nat_containers_use_label(n, spec->agent_label);
         s->known[i] = nat_driver_add(n, &spec->id, spec);
         s->was_launched[i] = known[i].launched;
+        struct mu_error why;
+        if (spec->task->container.type == MU_CONTAINER_DOCKER &&
+            nat_container_describe(s->known[i], spec, &why) < 0) {
+            /* The agent's flags may have changed. The container goes on. */
+            n->host->log(n->host, MU_WARN,
+                         "no further program can run in a native container",
+                         "container=%s reason=%s", spec->id.s, why.text);
+        }
     }
     plug_jobs_work(&n->jobs, scan, on_scanned, s);
     return 0;

@@ -5,6 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "docker_type/client.h"
+#include "docker_type/confinement.h"
+#include "docker_type/preparation.h"
 #include "helper/state_dir.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
@@ -16,6 +19,9 @@
 
 static void start_free(struct nat_start *st)
 {
+    for (int i = 1; st->has_client && i < NAT_SPAWN_FDS; i++) {
+        close(st->fds[i]);
+    }
     free(st->state_dir);
     free(st->leave_v2);
     nat_out_release(&st->image);
@@ -26,6 +32,9 @@ static void start_free(struct nat_start *st)
 static void start(void *arg)
 {
     struct nat_start *st = arg;
+    if (st->code < 0) {
+        return;
+    }
     int listen_fd = nat_state_listen(st->state_dir);
     if (listen_fd < 0) {
         /* With -EEXIST, the directory belongs to an older container with the same id.
@@ -35,14 +44,20 @@ static void start(void *arg)
                            mu_strerror(listen_fd));
         return;
     }
-    st->spawn.fds = &listen_fd;
-    st->spawn.fd_count = 1;
+    st->fds[0] = listen_fd;
+    st->spawn.fds = st->fds;
+    st->spawn.fd_count = st->has_client ? NAT_SPAWN_FDS : 1;
     /* After a restart, the agent reads the file "image". So this file must be written
      * before the container starts. */
     int rc = st->image.len > 0 ? nat_state_write_image(st->state_dir, &st->image) : 0;
-    st->code = rc < 0 ? mu_fail(&st->err, rc, "write '%s/image': %s", st->state_dir,
-                                mu_strerror(rc))
-                      : nat_nursery_spawn(&st->n->nursery, &st->spawn, &st->err);
+    if (rc < 0) {
+        st->code =
+            mu_fail(&st->err, rc, "write '%s/image': %s", st->state_dir, mu_strerror(rc));
+    } else if (st->spawn.file != NULL) { /* the nursery runs the host's file */
+        st->code = nat_spawn(&st->spawn, &st->err);
+    } else {
+        st->code = nat_nursery_spawn(&st->n->nursery, &st->spawn, &st->err);
+    }
     /* The supervisor has its own copy of the socket. */
     close(listen_fd);
 }
@@ -101,6 +116,18 @@ static void on_started(void *arg)
     work_on_queue(n);
 }
 
+static void adapt_to_docker(struct nat_start *st, struct nat_container *c)
+{
+    st->spawn.file = nat_confinement_helper(c->n->confinement);
+    if (c->client != NULL) {
+        st->has_client = true;
+        st->spawn.mode = NAT_CLIENT_MODE;
+        st->window = nat_client_take_streams(c, st->fds + 1);
+    } else if (c->docker->description.waits_for_client) {
+        st->code = mu_fail(&st->err, MU_E_UNAVAILABLE, NAT_NO_CLIENT);
+    }
+}
+
 void nat_start_begin(struct nat_container *c, nat_started_cb started_cb)
 {
     struct nat_instance *n = c->n;
@@ -125,8 +152,11 @@ void nat_start_begin(struct nat_container *c, nat_started_cb started_cb)
         .id = st->id.s,
         .leave_v2 = st->leave_v2,
         .wants_namespaces = n->has_namespaces &&
-                            (nat_rights_namespaces(c->task).flags & NAT_OWN_MOUNTS) == 0,
+                            (nat_container_namespaces(c).flags & NAT_OWN_MOUNTS) == 0,
     };
+    if (c->docker != NULL) {
+        adapt_to_docker(st, c);
+    }
     c->start = st;
     *(n->starts.first != NULL ? &n->starts.last->next : &n->starts.first) = st;
     n->starts.last = st;

@@ -17,7 +17,11 @@ typedef void (*nat_started_cb)(struct nat_container *c, struct nat_start *st);
 struct nat_start {
     /* If this is negative, there is no supervisor, and err says why. */
     int code;
-    bool has_leftover;      /* an older container has the same id */
+    bool has_leftover; /* an older container has the same id */
+    /* The control socket, and then the streams of a client if there is one. */
+    int fds[NAT_SPAWN_FDS];
+    bool has_client;
+    uint32_t window;        /* of the client's terminal */
     struct nat_spawn spawn; /* its fd belongs to started_cb */
     struct mu_error err;
 

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "codec.h"
+#include "docker_type/launch.h"
+#include "docker_type/settings.h"
 #include "exec/exec.h"
 #include "helper/state_dir.h"
 #include "kit/alloc.h"
@@ -253,13 +255,31 @@ static uint32_t flags_without_namespaces(const struct mu_task_info *task)
     return 0;
 }
 
-static bool
-encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out *out)
+static bool encode_docker(const struct nat_container *c,
+                          uint32_t client_window,
+                          struct nat_launch *launch,
+                          struct nat_out *out)
 {
+    const struct dkr_description *d = &c->docker->description;
+    launch->docker_limits = &d->limits;
+    launch->flags |= nat_docker_flags(c);
+    launch->resolvers = NULL;
+    if (d->has_tty.is_on && (client_window != 0 || !c->task->has_terminal)) {
+        launch->window = client_window != 0 ? client_window : 24 << 16 | 80;
+    }
+    (void)nat_codec_spec(launch, out); /* a failure stays in `out` */
+    nat_docker_encode(c, out);
+    return nat_out_end(out);
+}
+
+static bool
+encode(const struct nat_container *c, const struct nat_start *st, struct nat_out *out)
+{
+    const struct nat_spawn *s = &st->spawn;
     const struct nat_instance *n = c->n;
-    const struct nat_namespaces asked = nat_rights_namespaces(c->task);
+    const struct nat_namespaces asked = nat_container_namespaces(c);
     char *resolvers = nat_resolvers_of_task(c->task);
-    const struct nat_launch launch = {
+    struct nat_launch launch = {
         .id = c->id.s,
         .state_dir = c->state_dir,
         .sandbox = c->sandbox,
@@ -267,7 +287,7 @@ encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out 
         .task = c->task,
         .env = &c->env,
         .rootfs = c->rootfs,
-        .inside = n->sandbox_directory,
+        .inside = nat_container_inside(c),
         .network_dir = c->network != NULL ? nat_network_dir(c->network) : NULL,
         .resolvers = resolvers,
         .path = c->rootfs != NULL ? NAT_ROOTFS_PATH : n->path,
@@ -284,7 +304,8 @@ encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out 
                  (s->is_in_namespaces ? NAT_NAMESPACES : 0u) |
                  (s->is_in_v2 ? NAT_IN_V2 : 0u) | (n->is_ephemeral ? NAT_EPHEMERAL : 0u),
     };
-    bool fits = nat_codec_spec(&launch, out);
+    bool fits = c->docker != NULL ? encode_docker(c, st->window, &launch, out)
+                                  : nat_codec_spec(&launch, out);
     free(resolvers);
     return fits;
 }
@@ -292,14 +313,15 @@ encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out 
 /* Send the launch request to the supervisor. Fails if the container was destroyed
  * meanwhile, or if the request is too large. */
 static int
-send_spec(struct nat_container *c, const struct nat_spawn *s, struct mu_error *err)
+send_spec(struct nat_container *c, const struct nat_start *st, struct mu_error *err)
 {
+    const struct nat_spawn *s = &st->spawn;
     if (c->machine.state == NAT_IS_STOPPING) {
         /* The agent destroyed the container while a worker was starting the
          * supervisor. */
         return mu_fail(err, -ECANCELED, "destroyed before it was started");
     }
-    const struct nat_namespaces asked = nat_rights_namespaces(c->task);
+    const struct nat_namespaces asked = nat_container_namespaces(c);
     bool has_mounts =
         s->is_in_namespaces || (c->n->has_namespaces && !s->wants_namespaces);
     if (asked.are_needed && !has_mounts) {
@@ -313,7 +335,7 @@ send_spec(struct nat_container *c, const struct nat_spawn *s, struct mu_error *e
         nat_confine_warn(c->n->host, c->rights.confine);
     }
     struct nat_out spec = {0};
-    int rc = encode(c, s, &spec)
+    int rc = encode(c, st, &spec)
                  ? 0
                  : mu_fail(err, -E2BIG, "command and environment are too large");
     if (rc == 0) {
@@ -331,7 +353,7 @@ static void talk(struct nat_container *c, struct nat_link *link, struct nat_star
     const struct nat_spawn *s = &st->spawn;
     c->supervisor = s->pid;
     attach(c, link);
-    st->code = send_spec(c, s, &st->err);
+    st->code = send_spec(c, st, &st->err);
     if (st->code < 0) {
         keep_failure(c, st);
         nat_link_hang_up(link);

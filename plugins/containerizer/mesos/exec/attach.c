@@ -120,7 +120,13 @@ int nat_attach_write(struct mu_terminal *t, const void *data, size_t len)
 
 void nat_attach_resize(struct mu_terminal *t, uint16_t rows, uint16_t columns)
 {
-    const struct nat_container *c = nat_container_find(t->n, t->id.s);
+    nat_attach_resize_container(nat_container_find(t->n, t->id.s), rows, columns);
+}
+
+void nat_attach_resize_container(const struct nat_container *c,
+                                 uint16_t rows,
+                                 uint16_t columns)
+{
     struct nat_out out = {0};
     nat_out_begin(&out, NAT_RESIZE);
     nat_out_u64(&out, NAT_KEY_WINDOW, (uint64_t)rows << 16 | columns);

@@ -15,5 +15,9 @@ int nat_attach_write(struct mu_terminal *t, const void *data, size_t len);
 void nat_attach_pause(struct mu_terminal *t, bool is_paused);
 void nat_attach_resize(struct mu_terminal *t, uint16_t rows, uint16_t columns);
 void nat_attach_close(struct mu_terminal *t);
+/* The same without a connection. Accepts NULL. */
+void nat_attach_resize_container(const struct nat_container *c,
+                                 uint16_t rows,
+                                 uint16_t columns);
 
 #endif

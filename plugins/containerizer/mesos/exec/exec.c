@@ -11,7 +11,10 @@
 #include <unistd.h>
 
 #include "codec.h"
+#include "docker_type/confinement.h"
+#include "docker_type/launch.h"
 #include "exec_end.h"
+#include "helper/pty.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "kit/list.h"
@@ -47,6 +50,9 @@ struct mu_exec {
 
     /* for the worker thread */
     struct mu_task_info *task; /* to look up the rights; NULL: they are known */
+    struct nat_docker *docker; /* NULL: the container has another type */
+    /* Another user than the container's, and the directory with the container's files. */
+    char *user, *root;
     struct nat_rights rights;
     struct nat_spawn spawn;
     int program_fds[3];
@@ -75,6 +81,9 @@ static void exec_free(struct mu_exec *x)
     nat_out_release(&x->ask);
     mu_task_info_unref(x->task);
     nat_rights_release(&x->rights);
+    nat_docker_unref(x->docker);
+    free(x->user);
+    free(x->root);
     free(x);
     plug_jobs_end(&n->jobs);
 }
@@ -99,7 +108,7 @@ static void on_pipes_closed(void *arg)
 }
 
 static const struct nat_pipes_events pipes_events = {on_output, on_writable,
-                                                     on_pipes_closed};
+                                                     on_pipes_closed, NULL};
 
 /* ---- the end of a program ---- */
 
@@ -231,13 +240,30 @@ static void on_link_ended(void *arg)
     settle(x);
 }
 
+static int find_docker_program_rights(struct mu_exec *x)
+{
+    struct nat_confinement *confinement = x->n->confinement;
+    int rc = x->rights.confine == NULL
+                 ? nat_confinement_find(confinement, x->docker, &x->rights, &x->err)
+                 : 0;
+    if (rc == 0 && x->user != NULL) {
+        const struct mu_strings layers = {.v = &x->root, .count = 1};
+        rc = nat_docker_find_user(x->docker, &layers, NULL, x->user, &x->rights.user,
+                                  &x->err);
+    }
+    x->spawn.file = nat_confinement_helper(confinement);
+    return rc;
+}
+
 /* On a worker thread: look up the rights and start the helper. */
 static void start(void *arg)
 {
     struct mu_exec *x = arg;
-    x->code = x->task != NULL
-                  ? nat_rights_find(&x->n->confine, x->task, &x->rights, &x->err)
-                  : 0;
+    if (x->docker != NULL) {
+        x->code = find_docker_program_rights(x);
+    } else if (x->task != NULL) {
+        x->code = nat_rights_find(&x->n->confine, x->task, &x->rights, &x->err);
+    }
     if (x->code == 0) {
         x->code = nat_spawn(&x->spawn, &x->err);
     }
@@ -300,6 +326,7 @@ static void on_started(void *arg)
 
 static int encode(const struct nat_container *c,
                   const struct mu_exec_spec *spec,
+                  const struct nat_exec_options *options,
                   struct nat_out *out)
 {
     const struct nat_program program = {
@@ -307,20 +334,39 @@ static int encode(const struct nat_container *c,
         .sandbox = c->sandbox,
         .argv = spec->argv,
         .rootfs = c->rootfs,
-        .inside = c->n->sandbox_directory,
+        .inside = nat_container_inside(c),
         .path = c->rootfs != NULL ? NAT_ROOTFS_PATH : c->n->path,
         .task_env = &c->env,
         .env = spec->env,
         .descriptors_soft = c->n->descriptors_soft,
         .descriptors_hard = c->n->descriptors_hard,
     };
-    return nat_codec_program(&program, out);
+    (void)nat_codec_program(&program, out); /* a failure stays in `out` */
+    if (c->docker != NULL) {
+        nat_docker_encode_process(c, out);
+        nat_out_u64(out, NAT_KEY_FLAGS,
+                    NAT_DOCKER | (options->detaches ? NAT_DETACH : 0u));
+    }
+    if (options->workdir != NULL) {
+        nat_out_text(out, NAT_KEY_WORKDIR, options->workdir); /* the last one counts */
+    }
+    return !out->failed;
+}
+
+/* The path of an entry of the state directory, with the supervisor's mounts. The
+ * container cannot change where it leads. The caller frees the result. */
+static char *path_in_supervisor(const struct nat_container *c, const char *name)
+{
+    mu_auto_free char *dir = realpath(c->state_dir, NULL);
+    return plug_format("/proc/%d/root%s/%s", (int)c->supervisor,
+                       dir != NULL ? dir : c->state_dir, name);
 }
 
 static void start_begin(struct mu_exec *x, const struct nat_container *c)
 {
     nat_rights_copy(&x->rights, &c->rights);
-    if (!c->knows_rights && nat_rights_are_special(c->task)) {
+    x->docker = nat_docker_ref(c->docker);
+    if (c->docker == NULL && !c->knows_rights && nat_rights_are_special(c->task)) {
         /* The agent has restarted since the launch, so the rights must be looked up
          * again. */
         x->task = mu_task_info_ref(c->task);
@@ -338,12 +384,16 @@ static void start_begin(struct mu_exec *x, const struct nat_container *c)
 
 int nat_exec_begin(const struct nat_container *c,
                    const struct mu_exec_spec *spec,
+                   const struct nat_exec_options *options,
                    const struct mu_exec_events *events,
                    void *arg,
                    struct mu_exec **out_exec,
                    struct mu_error *err)
 {
     struct nat_instance *n = c->n;
+    if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
+        return mu_fail(err, MU_E_INVALID, "no program is given");
+    }
     struct mu_exec *x = plug_alloc(sizeof(*x));
     x->n = n;
     x->id = c->id;
@@ -355,13 +405,21 @@ int nat_exec_begin(const struct nat_container *c,
     x->has_home = mu_pairs_get(&c->env, "HOME") != NULL ||
                   (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, "HOME") != NULL) ||
                   (spec->env != NULL && mu_pairs_get(spec->env, "HOME") != NULL);
-    int rc = encode(c, spec, &x->ask) ? nat_pipes_open(&x->pipes, n->loop, spec,
-                                                       x->program_fds, &pipes_events, x)
-                                      : -E2BIG;
+    mu_auto_free char *ptmx = c->docker != NULL
+                                  ? path_in_supervisor(c, NAT_PTS_NAME "/ptmx")
+                                  : plug_strdup(NAT_HOST_PTMX);
+    int rc = encode(c, spec, options, &x->ask)
+                 ? nat_pipes_open(&x->pipes, n->loop, spec, ptmx, x->program_fds,
+                                  &pipes_events, x)
+                 : -E2BIG;
     if (rc < 0) {
         nat_out_release(&x->ask);
         free(x);
         return mu_fail(err, rc, "run '%s': %s", spec->argv[0], mu_strerror(rc));
+    }
+    if (options->user != NULL) {
+        x->user = plug_strdup(options->user);
+        x->root = path_in_supervisor(c, "root");
     }
     PLUG_DLIST_ADD(&n->execs, x);
     plug_jobs_begin(&n->jobs);

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "helper/pty.h"
@@ -51,6 +52,9 @@ static void read_some(struct nat_pipes *p, int i, size_t max)
             p->events->output(p->arg, i, p->data, (size_t)n);
         } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
             close_one(p, i);
+            if (p->v[1].fd < 0 && p->v[2].fd < 0 && p->events->silent != NULL) {
+                p->events->silent(p->arg);
+            }
         } else if (errno == EAGAIN) {
             return;
         }
@@ -182,12 +186,8 @@ static void close_pair(int fds[2])
 /* All three streams are the same terminal. The agent needs two descriptors, because it
  * uses one libuv poll handle for writing and another for reading, and each handle needs
  * its own descriptor. */
-static int make_terminal(const struct mu_exec_spec *spec, int pairs[3][2])
+static int repeat_first(int pairs[3][2])
 {
-    int rc = nat_pty_open(spec->rows, spec->columns, &pairs[0][1], &pairs[0][0]);
-    if (rc < 0) {
-        return rc;
-    }
     pairs[1][0] = fcntl(pairs[0][1], F_DUPFD_CLOEXEC, 0);
     pairs[1][1] = fcntl(pairs[0][0], F_DUPFD_CLOEXEC, 0);
     pairs[2][1] = fcntl(pairs[0][0], F_DUPFD_CLOEXEC, 0);
@@ -208,25 +208,28 @@ static int make_pipes(bool has_stdin, int pairs[3][2])
     return rc < 0 ? -errno : 0;
 }
 
-int nat_pipes_open(struct nat_pipes *p,
-                   uv_loop_t *loop,
-                   const struct mu_exec_spec *spec,
-                   int out_program_fds[3],
-                   const struct nat_pipes_events *events,
-                   void *arg)
+static int make_relay(bool has_terminal, int pairs[3][2])
 {
-    int pairs[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
-    p->is_terminal = MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal;
-    int rc =
-        p->is_terminal ? make_terminal(spec, pairs) : make_pipes(spec->has_stdin, pairs);
+    const int type = SOCK_STREAM | SOCK_CLOEXEC;
+    if (has_terminal) {
+        return socketpair(AF_UNIX, type, 0, pairs[0]) < 0 ? -errno : repeat_first(pairs);
+    }
+    return pipe2(pairs[0], O_CLOEXEC) < 0 || socketpair(AF_UNIX, type, 0, pairs[1]) < 0 ||
+                   socketpair(AF_UNIX, type, 0, pairs[2]) < 0
+               ? -errno
+               : 0;
+}
+
+/* `rc` is the result of making the pairs. */
+static int adopt_pairs(
+    struct nat_pipes *p, uv_loop_t *loop, int rc, int pairs[3][2], int out_program_fds[3])
+{
     if (rc < 0) {
         for (int i = 0; i < 3; i++) {
             close_pair(pairs[i]);
         }
         return rc;
     }
-    p->events = events;
-    p->arg = arg;
     mu_buf_init(&p->unread, MU_EXEC_UNREAD_MAX);
     for (int i = 0; i < 3; i++) {
         /* The program reads from its stdin, and writes to the other two. */
@@ -241,6 +244,41 @@ int nat_pipes_open(struct nat_pipes *p,
     }
     watch_output(p);
     return 0;
+}
+
+int nat_pipes_open(struct nat_pipes *p,
+                   uv_loop_t *loop,
+                   const struct mu_exec_spec *spec,
+                   const char *ptmx,
+                   int out_program_fds[3],
+                   const struct nat_pipes_events *events,
+                   void *arg)
+{
+    int pairs[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
+    p->is_terminal = MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal;
+    p->events = events;
+    p->arg = arg;
+    int rc = p->is_terminal ? nat_pty_open(ptmx, spec->rows, spec->columns, &pairs[0][1],
+                                           &pairs[0][0])
+                            : make_pipes(spec->has_stdin, pairs);
+    if (rc == 0 && p->is_terminal) {
+        rc = repeat_first(pairs);
+    }
+    return adopt_pairs(p, loop, rc, pairs, out_program_fds);
+}
+
+int nat_pipes_open_relay(struct nat_pipes *p,
+                         uv_loop_t *loop,
+                         bool has_terminal,
+                         int out_supervisor_fds[3],
+                         const struct nat_pipes_events *events,
+                         void *arg)
+{
+    int pairs[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
+    p->events = events;
+    p->arg = arg;
+    int rc = make_relay(has_terminal, pairs);
+    return adopt_pairs(p, loop, rc, pairs, out_supervisor_fds);
 }
 
 void nat_pipes_resize(struct nat_pipes *p, uint16_t rows, uint16_t columns)

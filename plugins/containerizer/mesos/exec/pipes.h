@@ -19,6 +19,7 @@ struct nat_pipes_events {
     void (*writable)(void *arg); /* after -EAGAIN */
     /* Called after nat_pipes_close(). The memory can be freed. */
     void (*closed)(void *arg);
+    void (*silent)(void *arg); /* optional: both outputs have ended */
 };
 
 struct nat_pipes {
@@ -41,9 +42,18 @@ struct nat_pipes {
 int nat_pipes_open(struct nat_pipes *p,
                    uv_loop_t *loop,
                    const struct mu_exec_spec *spec,
+                   const char *ptmx, /* see nat_pty_open() */
                    int out_program_fds[3],
                    const struct nat_pipes_events *events,
                    void *arg);
+/* The same for the streams that a supervisor gets with NAT_CLIENT. The supervisor holds
+ * the terminal, so the last two are sockets, and with a terminal all three are one. */
+int nat_pipes_open_relay(struct nat_pipes *p,
+                         uv_loop_t *loop,
+                         bool has_terminal,
+                         int out_supervisor_fds[3],
+                         const struct nat_pipes_events *events,
+                         void *arg);
 /* See exec_write in struct mu_containerizer_ops. */
 int nat_pipes_write(struct nat_pipes *p, const void *data, size_t len);
 void nat_pipes_pause(struct nat_pipes *p, bool is_paused);

@@ -8,6 +8,7 @@
 #include <linux/seccomp.h>
 #include <linux/securebits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -16,11 +17,14 @@
 #include <unistd.h>
 
 #include "containers/rlimits.h"
+#include "enter.h"
 #include "fault.h"
 #include "groups.h"
 #include "inherited.h"
+#include "init.h"
 #include "kit/files.h"
 #include "root.h"
+#include "terminal.h"
 
 /* On 32-bit machines, the older calls take ids of 16 bits. */
 #ifdef SYS_setresuid32
@@ -183,8 +187,11 @@ static int
 become_effective(const struct nat_spec *s, uint64_t permitted, struct nat_fault *fault)
 {
     if (!s->has_effective) {
-        /* Drop the capabilities that confine_begin() has kept. */
-        return s->has_user && s->uid != 0 && set_all(0, 0) < 0
+        /* Drop the capabilities that confine_begin() has kept. Root loses those outside
+         * its bounding set at execve(), but with NAT_DOCKER a fork may come first. */
+        bool is_root = !s->has_user || s->uid == 0;
+        return (!is_root || (s->flags & NAT_DOCKER) != 0) &&
+                       set_all(is_root ? permitted & s->bounding : 0, 0) < 0
                    ? nat_fault_set(fault, errno, "give up the capabilities")
                    : 0;
     }
@@ -204,16 +211,19 @@ become_effective(const struct nat_spec *s, uint64_t permitted, struct nat_fault 
 
 /* ---- system calls ---- */
 
-static int install_filter(const struct nat_spec *s, struct nat_fault *fault)
+static long add_filter(void *code, size_t len)
 {
     struct sock_fprog program = {
-        .len = (unsigned short)(s->filter_len / sizeof(struct sock_filter)),
-        .filter = s->filter,
+        .len = (unsigned short)(len / sizeof(struct sock_filter)),
+        .filter = code,
     };
-    if (s->filter_len == 0) {
-        return 0;
-    }
-    return syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program) < 0
+    return len == 0 ? 0 : syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program);
+}
+
+static int install_filter(const struct nat_spec *s, struct nat_fault *fault)
+{
+    return add_filter(s->filter, s->filter_len) < 0 ||
+                   add_filter(s->second_filter, s->second_filter_len) < 0
                ? nat_fault_set(fault, errno, "install the seccomp profile")
                : 0;
 }
@@ -274,6 +284,73 @@ int nat_child_prepare(const struct nat_spec *spec, bool is_in_v2, struct nat_fau
         rc = confine_begin(spec, fault);
     }
     return rc < 0 ? rc : become_user(spec, fault);
+}
+
+/* ---- the type DOCKER ---- */
+
+/* Open the file now, because the container controls what its own /proc shows. */
+static int open_apparmor(const struct nat_spec *spec)
+{
+    if (spec->apparmor == NULL) {
+        return -1;
+    }
+    int fd = open("/proc/self/attr/apparmor/current", O_WRONLY | O_CLOEXEC);
+    return fd >= 0 ? fd : open("/proc/self/attr/current", O_WRONLY | O_CLOEXEC);
+}
+
+static int enter_apparmor(const struct nat_spec *spec, int fd, struct nat_fault *fault)
+{
+    char text[128];
+    if (spec->apparmor == NULL) {
+        return 0;
+    }
+    int len = snprintf(text, sizeof(text), "changeprofile %.100s", spec->apparmor);
+    return write(fd, text, (size_t)len) != len
+               ? nat_fault_set(fault, errno, "enter the AppArmor profile '%s'",
+                               spec->apparmor)
+               : 0;
+}
+
+/* The image chooses the working directory and the program. Through /proc/self/fd, both
+ * could lead to any directory of the host that this process has open. */
+static int close_others(int kept, struct nat_fault *fault)
+{
+    return (kept > 3 && syscall(SYS_close_range, 3, kept - 1, 0) < 0) ||
+                   syscall(SYS_close_range, kept + 1, ~0u, 0) < 0
+               ? nat_fault_set(fault, errno, "close the host's files")
+               : 0;
+}
+
+int nat_child_prepare_docker(const struct nat_spec *spec,
+                             const struct nat_spec *first,
+                             bool is_in_v2,
+                             int fault_fd,
+                             struct nat_fault *fault)
+{
+    sigset_t none;
+    bool must_fork;
+    sigemptyset(&none);
+    (void)pthread_sigmask(SIG_SETMASK, &none, NULL);
+    nat_inherited_reset_own(spec->oom_score);
+    int apparmor_fd = open_apparmor(spec);
+    if (nat_groups_enter(spec, is_in_v2, fault) < 0 ||
+        (first != NULL ? nat_enter_join(first, &must_fork, fault)
+                       : nat_root_enter(spec, fault)) < 0 ||
+        enter_apparmor(spec, apparmor_fd, fault) < 0 ||
+        close_others(fault_fd, fault) < 0) {
+        return -1;
+    }
+    nat_terminal_reopen();
+    /* As under Docker, the user need not have access to its working directory. */
+    if (nat_child_go(spec, fault) < 0 || limit_files(spec, fault) < 0 ||
+        raise_rlimits(spec, fault) < 0 || confine_begin(spec, fault) < 0 ||
+        become_user(spec, fault) < 0 || set_rlimits(spec, fault) < 0 ||
+        confine_finish(spec, fault) < 0) {
+        return -1;
+    }
+    /* Until the exec, other processes of the container must not inspect this one. */
+    (void)control(PR_SET_DUMPABLE, 0, 0);
+    return 0;
 }
 
 const char *nat_child_sandbox(const struct nat_spec *spec)
@@ -338,7 +415,10 @@ _Noreturn void nat_child_exec(const struct nat_spec *spec, int fault_fd)
     struct nat_fault fault = {0};
     bool skips_program = (spec->flags & NAT_MAY_SKIP_PROGRAM) != 0 && spec->argc > 1 &&
                          !is_script(spec->argv[1]);
-    if (set_rlimits(spec, &fault) < 0 || confine_finish(spec, &fault) < 0) {
+    bool is_confined_already = (spec->flags & NAT_DOCKER) != 0;
+    if ((!is_confined_already &&
+         (set_rlimits(spec, &fault) < 0 || confine_finish(spec, &fault) < 0)) ||
+        ((spec->flags & NAT_INIT) != 0 && nat_init_fork(fault_fd, &fault) < 0)) {
         nat_child_fail(fault_fd, &fault);
     }
     environ = spec->envp; /* execvp searches the PATH in this environment */

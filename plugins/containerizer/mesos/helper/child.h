@@ -23,5 +23,15 @@ int nat_child_die_with(pid_t parent, struct nat_fault *fault);
 _Noreturn void nat_child_exec(const struct nat_spec *spec, int fault_fd);
 /* Report the failure to the parent, and exit. The fault is sent as one message. */
 _Noreturn void nat_child_fail(int fault_fd, const struct nat_fault *fault);
+/* For NAT_DOCKER, in place of nat_child_prepare() and nat_child_go(). The standard
+ * streams must be in place. Afterwards the process is fully confined, and has no other
+ * descriptor than those and fault_fd. `first` is NULL for the container's command. For a
+ * further program, it is the record of the first process, whose namespaces this process
+ * joins. Only its children are then in the container's PID namespace. */
+int nat_child_prepare_docker(const struct nat_spec *spec,
+                             const struct nat_spec *first,
+                             bool is_in_v2,
+                             int fault_fd,
+                             struct nat_fault *fault);
 
 #endif

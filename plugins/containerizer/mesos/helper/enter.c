@@ -39,19 +39,20 @@ static int not_running(struct nat_fault *fault)
 }
 
 int nat_enter_find(const char *state_dir,
+                   const char *name,
                    char **buf,
                    struct nat_spec *out_record,
                    struct nat_fault *fault)
 {
     int dir = open(state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct nat_frame frame;
-    int rc = dir < 0 ? -errno : nat_state_read(dir, "record", buf, &frame);
+    int rc = dir < 0 ? -errno : nat_state_read(dir, name, buf, &frame);
     plug_close(dir);
     if (rc == -ENOENT) {
         return not_running(fault);
     }
     if (rc < 0) {
-        return nat_fault_set(fault, -rc, "read '%s/record'", state_dir);
+        return nat_fault_set(fault, -rc, "read '%s/%s'", state_dir, name);
     }
     rc = nat_spec_decode(&frame, out_record, fault);
     return rc == 0 && !is_alive(out_record) ? not_running(fault) : rc;

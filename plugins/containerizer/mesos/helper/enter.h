@@ -10,6 +10,7 @@
  * frees *buf and releases *out_record, even after a failure. Returns -ESRCH if the
  * container does not run. */
 int nat_enter_find(const char *state_dir,
+                   const char *name, /* "record" or NAT_FIRST_NAME */
                    char **buf,
                    struct nat_spec *out_record,
                    struct nat_fault *fault);

@@ -17,12 +17,18 @@
  * If the program's streams are a terminal, the program is the leader of the terminal's
  * session. The agent hangs the terminal up when the user disconnects, and the kernel does
  * so when the agent dies. The program and its descendants then get GRACE_S seconds to end
- * by themselves. */
+ * by themselves.
+ *
+ * A container with NAT_DOCKER must never see a process with more permissions than its
+ * own. So there is no inner. A short-lived child of outer joins the container, confines
+ * itself, and only then starts the program, as another child of outer. As under Docker,
+ * the processes that the program leaves behind go on. */
 #include "exec.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +37,7 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -72,6 +79,11 @@ struct exec {
     bool is_unwanted;
     struct nat_status status;
 };
+
+static bool has_docker_type(const struct exec *x)
+{
+    return (x->spec.flags & NAT_DOCKER) != 0;
+}
 
 /* ---- the child ---- */
 
@@ -122,6 +134,85 @@ child_main(const struct exec *x, pid_t parent, bool is_in_v2, int fault_fd)
     nat_child_exec(&x->spec, fault_fd);
 }
 
+static _Noreturn void docker_program_main(const struct exec *x, int fault_fd)
+{
+    struct nat_fault fault = {0};
+    (void)setsid(); /* a new process leads no process group */
+    if ((x->spec.flags & NAT_DETACH) == 0) {
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    }
+    if (x->has_terminal && ioctl(STDIN_FILENO, TIOCSCTTY, 0) < 0) {
+        (void)nat_fault_set(&fault, errno, "take the terminal");
+        nat_child_fail(fault_fd, &fault);
+    }
+    nat_child_exec(&x->spec, fault_fd);
+}
+
+static int discard_stdio(struct nat_fault *fault)
+{
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    return null < 0 || dup2(null, 0) < 0 || dup2(null, 1) < 0 || dup2(null, 2) < 0
+               ? nat_fault_set(fault, errno, "open '/dev/null'")
+               : 0;
+}
+
+/* This process sends either a fault or the program's pid. */
+static _Noreturn void enter_docker_main(const struct exec *x, bool is_in_v2, int fault_fd)
+{
+    struct nat_fault fault = {0};
+    if (take_stdio(x, &fault) < 0 || place_stdio(x, &fault) < 0 ||
+        ((x->spec.flags & NAT_DETACH) != 0 && discard_stdio(&fault) < 0) ||
+        nat_child_prepare_docker(&x->spec, &x->record, is_in_v2, fault_fd, &fault) < 0) {
+        nat_child_fail(fault_fd, &fault);
+    }
+    pid_t pid = (pid_t)syscall(SYS_clone, CLONE_PARENT | SIGCHLD, NULL, NULL, NULL, NULL);
+    if (pid == 0) {
+        docker_program_main(x, fault_fd);
+    }
+    if (pid < 0) {
+        (void)nat_fault_set(&fault, errno == ENOMEM ? ESRCH : errno,
+                            "fork in the container");
+        nat_child_fail(fault_fd, &fault);
+    }
+    (void)!write(fault_fd, &pid, sizeof(pid));
+    _exit(0);
+}
+
+/* Wait for the end of enter_docker_main(), and for the program's exec. */
+static int await_docker_start(struct exec *x)
+{
+    pid_t entering = x->program;
+    x->program = 0;
+    ssize_t n;
+    do {
+        union {
+            pid_t pid;
+            struct nat_fault fault;
+        } word;
+        n = recv(x->start_fd, &word, sizeof(word), 0);
+        if (n == (ssize_t)sizeof(word.pid)) {
+            x->program = word.pid;
+        } else if (n == (ssize_t)sizeof(word.fault)) {
+            x->fault = word.fault;
+            x->has_failed = true;
+        }
+    } while (n > 0 || (n < 0 && errno == EINTR));
+    close(x->start_fd);
+    x->start_fd = -1;
+    (void)waitpid(entering, NULL, 0);
+    if (x->has_failed && x->program > 0) {
+        (void)waitpid(x->program, NULL, 0);
+    }
+    if (x->program <= 0 && !x->has_failed) {
+        return nat_fault_set(&x->fault, ESRCH, "the container is not running");
+    }
+    if ((x->spec.flags & NAT_DETACH) != 0) {
+        x->has_ended = true;
+        x->status = (struct nat_status){.has_status = true};
+    }
+    return x->has_failed ? -1 : 0;
+}
+
 /* ---- inner ---- */
 
 static int start_program(struct exec *x)
@@ -134,14 +225,19 @@ static int start_program(struct exec *x)
     bool is_in_v2;
     int group_fd = nat_groups_open_v2(x->spec.cgroups, x->spec.cgroup_count);
     x->program = nat_fork_into(group_fd, &is_in_v2);
-    if (x->program == 0) {
+    if (x->program == 0 && has_docker_type(x)) {
+        enter_docker_main(x, is_in_v2, fds[1]);
+    } else if (x->program == 0) {
         child_main(x, parent, is_in_v2, fds[1]);
     }
     int err = errno;
     plug_close(group_fd);
     close(fds[1]);
     x->start_fd = fds[0];
-    return x->program < 0 ? nat_fault_set(&x->fault, err, "fork") : 0;
+    if (x->program < 0) {
+        return nat_fault_set(&x->fault, err, "fork");
+    }
+    return has_docker_type(x) ? await_docker_start(x) : 0;
 }
 
 static void close_stdio(const struct exec *x)
@@ -222,6 +318,10 @@ static void end_grace(struct exec *x)
         x->grace_fd = -1;
     }
     nat_procs_signal_below(getpid(), SIGKILL);
+    if (has_docker_type(x) && !x->has_ended) {
+        /* The container's first process has adopted the program's orphans. */
+        (void)kill(-x->program, SIGKILL);
+    }
 }
 
 /* The agent has hung up: it does not want the program any more, or it is dead. */
@@ -297,7 +397,7 @@ static int run(struct exec *x)
     sigemptyset(&set);
     sigaddset(&set, SIGCHLD);
     x->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-    int rc = x->signal_fd < 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) < 0
+    int rc = x->signal_fd < 0 || prctl(PR_SET_CHILD_SUBREAPER, !has_docker_type(x)) < 0
                  ? nat_fault_set(&x->fault, errno, "watch the program")
                  : start_program(x);
     if (!x->has_terminal) {
@@ -313,8 +413,10 @@ static int run(struct exec *x)
     /* Report before end_all(), because a process that was left behind may hang in the
      * kernel. */
     report(x);
-    wait_for_others(x);
-    end_all();
+    if (!has_docker_type(x)) {
+        wait_for_others(x);
+        end_all();
+    }
     return 0;
 }
 
@@ -362,14 +464,16 @@ static int serve(struct exec *x, const struct nat_frame *ask, char **record_buf)
         return run(x);
     }
     nat_inherited_reset_shared();
-    rc = nat_enter_find(x->spec.state_dir, record_buf, &x->record, &x->fault);
+    rc = nat_enter_find(x->spec.state_dir, has_docker_type(x) ? NAT_FIRST_NAME : "record",
+                        record_buf, &x->record, &x->fault);
     if (rc < 0) {
         return rc;
     }
     memcpy(x->spec.cgroups, x->record.cgroups, sizeof(x->spec.cgroups));
     x->spec.cgroup_count = x->record.cgroup_count;
-    x->spec.flags = x->record.flags & NAT_IMAGE;
-    return enter_and_run(x);
+    x->spec.flags =
+        (x->record.flags & (NAT_IMAGE | NAT_DOCKER)) | (x->spec.flags & NAT_DETACH);
+    return has_docker_type(x) ? run(x) : enter_and_run(x);
 }
 
 int nat_exec(int plugin_fd, const int stdio[3])

@@ -37,7 +37,8 @@ static int make_group(char *path)
     }
     /* Shorten the path to the parent for a moment. */
     *slash = '\0';
-    int rc = mkdir(path, 0755) < 0 && errno != EEXIST ? -errno : 0;
+    int rc = make_group(path);
+    rc = rc == -EEXIST ? 0 : rc;
     *slash = '/';
     if (rc == 0 && mkdir(path, 0755) < 0) {
         rc = -errno;

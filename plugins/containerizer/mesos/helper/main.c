@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "nursery.h"
 #include "supervise.h"
 #include "unpack.h"
+#include "wire.h"
 
 #define PLUGIN_FD 0
 #define LISTEN_FD 3
@@ -65,6 +67,9 @@ int main(int argc, char **argv)
     if (argc < 2 || !has_plugin || chdir("/") < 0) {
         return usage();
     }
+    /* The recovery finds supervisors by this name, and the file may be a copy in memory.
+     */
+    (void)prctl(PR_SET_NAME, "muster-container");
     nat_inherited_reset_basics();
     if (strcmp(argv[1], "clean") == 0) {
         close_inherited(LISTEN_FD);
@@ -79,8 +84,9 @@ int main(int argc, char **argv)
         nat_nursery(PLUGIN_FD, LISTEN_FD, argv[1], argv[2]);
         /* This is a new supervisor. */
     }
-    if (strcmp(argv[1], "run") == 0) {
-        close_inherited(LISTEN_FD + 1);
+    bool has_client = strcmp(argv[1], NAT_CLIENT_MODE) == 0;
+    if (strcmp(argv[1], "run") == 0 || has_client) {
+        close_inherited(has_client ? NAT_CLIENT_FD + 3 : LISTEN_FD + 1);
         if (fcntl(PLUGIN_FD, F_SETFD, FD_CLOEXEC) == 0 &&
             fcntl(LISTEN_FD, F_SETFD, FD_CLOEXEC) == 0) {
             nat_supervise(PLUGIN_FD, LISTEN_FD);

@@ -3,14 +3,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "containers/output_limit.h"
 #include "containers/output_times.h"
+#include "kit/files.h"
 
 /* The time until the next check, after much output, some output, and none. */
 #define FLOOD_MS 100
@@ -42,8 +45,10 @@ int nat_outputs_open(struct nat_outputs *o,
     for (int i = 0; i < NAT_OUTPUTS; i++) {
         int fds[2];
         /* With -1, even an empty file counts as grown, so the next check comes soon. */
-        o->v[i] = (struct nat_output){
-            .pipe_fd = i == 0 ? terminal->fd : -1, .file_fd = -1, .seen = -1};
+        o->v[i] = (struct nat_output){.pipe_fd = i == 0 ? terminal->fd : -1,
+                                      .file_fd = -1,
+                                      .client_fd = -1,
+                                      .seen = -1};
         if (terminal->fd >= 0) {
             continue;
         }
@@ -67,6 +72,55 @@ void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS])
     }
     o->has_files = true;
     o->check_ms = 0;
+}
+
+/* A fetched archive may have put a link or a FIFO there. */
+static int open_in_sandbox(int sandbox, const char *name)
+{
+    struct stat dir, st;
+    int fd = openat(sandbox, name,
+                    O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NOCTTY | O_NONBLOCK |
+                        O_CLOEXEC,
+                    0644);
+    if (fd < 0 || fstat(fd, &st) < 0 || fstat(sandbox, &dir) < 0) {
+        return -errno;
+    }
+    if (!S_ISREG(st.st_mode) || st.st_nlink != 1) {
+        return -EINVAL;
+    }
+    return fchown(fd, dir.st_uid, dir.st_gid) < 0 ? -errno : fd;
+}
+
+int nat_outputs_open_files(struct nat_outputs *o,
+                           const struct nat_spec *spec,
+                           struct nat_fault *fault)
+{
+    static const char *const names[NAT_OUTPUTS] = {"stdout", "stderr"};
+    int fds[NAT_OUTPUTS];
+    int sandbox = open(spec->sandbox, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (int i = 0; i < NAT_OUTPUTS; i++) {
+        fds[i] = sandbox < 0 ? -errno : open_in_sandbox(sandbox, names[i]);
+        if (fds[i] < 0) { /* the supervisor exits, so nothing needs to be closed */
+            return nat_fault_set(fault, -fds[i], "open '%s' in the sandbox", names[i]);
+        }
+    }
+    close(sandbox);
+    if (spec->notice != NULL) {
+        /* If this fails, the agent's log still has the notice. */
+        (void)plug_write_all(fds[1], spec->notice, strlen(spec->notice));
+    }
+    nat_outputs_take(o, fds);
+    return 0;
+}
+
+struct pollfd nat_outputs_poll(const struct nat_outputs *o, int i)
+{
+    const struct nat_output *out = &o->v[i];
+    if (!o->has_files || o->is_resting || o->terminal->is_client_full) {
+        return (struct pollfd){.fd = -1};
+    }
+    return out->is_client_full ? (struct pollfd){.fd = out->client_fd, .events = POLLOUT}
+                               : (struct pollfd){.fd = out->pipe_fd, .events = POLLIN};
 }
 
 /* Readers must notice that output is missing. Returns false if the file still takes
@@ -109,6 +163,7 @@ static void note_time(struct nat_outputs *o, int i)
 size_t nat_outputs_copy(struct nat_outputs *o, int i)
 {
     struct nat_output *out = &o->v[i];
+    out->is_client_full = false;
     ssize_t len = read(out->pipe_fd, o->piece, PIECE_SIZE);
     if (len <= 0) {
         return 0;
@@ -118,6 +173,11 @@ size_t nat_outputs_copy(struct nat_outputs *o, int i)
     ssize_t written = mention_loss(out) ? write(out->file_fd, o->piece, (size_t)len) : 0;
     out->lost_bytes += (uint64_t)(written > 0 ? len - written : len);
     nat_terminal_show(o->terminal, o->piece, (size_t)len);
+    if (out->client_fd >= 0 &&
+        !nat_stream_pass(out->client_fd, o->piece, (size_t)len, &out->is_client_full)) {
+        close(out->client_fd);
+        out->client_fd = -1;
+    }
     o->unchecked_bytes += (uint64_t)len;
     o->has_used_buffer = true;
     o->has_small_piece = len < SMALL_PIECE;
@@ -193,6 +253,13 @@ void nat_outputs_finish(struct nat_outputs *o)
         int left = TERMINAL_HOLDS; /* a terminal counts only some of its bytes */
         if (o->terminal->fd < 0) {
             (void)ioctl(o->v[i].pipe_fd, FIONREAD, &left); /* cannot fail for a pipe */
+        }
+        /* A slow client reads the rest after the supervisor has exited. */
+        const int buffer_size = 4 * left + (1 << 20);
+        int client_fd = o->terminal->fd >= 0 ? o->terminal->client_fd : o->v[i].client_fd;
+        if (client_fd >= 0) {
+            (void)setsockopt(client_fd, SOL_SOCKET, SO_SNDBUFFORCE, &buffer_size,
+                             sizeof(buffer_size)); /* needs root */
         }
         while (left > 0) {
             size_t len = nat_outputs_copy(o, i);

@@ -25,6 +25,10 @@ struct nat_output {
     int file_fd; /* with O_APPEND */
     /* `cut` is where the hole ends. `seen` is the file's size at the last check. */
     off_t cut, seen;
+    /* A socket that gets the same bytes as the file; -1: none. The command waits while
+     * that socket is full. */
+    int client_fd;
+    bool is_client_full;
     uint64_t lost_bytes; /* not yet mentioned in the file */
     int times_fd;        /* containers/output_times.h */
     int64_t noted_ms;    /* its last time; 0: it is not open yet */
@@ -55,6 +59,13 @@ int nat_outputs_open(struct nat_outputs *o,
                      const struct nat_spec *spec,
                      int times_folder,
                      struct nat_fault *fault);
+/* For NAT_DOCKER: open the files as root, because the container's user may have no access
+ * to its sandbox. */
+int nat_outputs_open_files(struct nat_outputs *o,
+                           const struct nat_spec *spec,
+                           struct nat_fault *fault);
+/* What to wait for before the next nat_outputs_copy() of pipe i. */
+struct pollfd nat_outputs_poll(const struct nat_outputs *o, int i);
 /* Take over the descriptors of the files. */
 void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS]);
 /* Copy the next piece from pipe i, without waiting for the command. Needs `has_files`.

@@ -11,6 +11,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#define NAT_HOST_PTMX "/dev/ptmx"
+
 /* Open the program's end with an ioctl, and not by its path, because the path can refer
  * to another terminal if /dev/pts was mounted again. Kernels before 4.13 need the
  * path. */
@@ -45,11 +47,14 @@ static inline void nat_pty_resize(int own_fd, uint16_t rows, uint16_t columns)
 
 /* The caller owns both descriptors. Bytes written to *out_own_fd reach the program as
  * keyboard input. When *out_own_fd is closed, the kernel hangs the terminal up. Returns
- * a negative errno on failure. */
-static inline int
-nat_pty_open(uint16_t rows, uint16_t columns, int *out_own_fd, int *out_program_fd)
+ * a negative errno on failure. `ptmx` is NAT_HOST_PTMX, or that of a container. */
+static inline int nat_pty_open(const char *ptmx,
+                               uint16_t rows,
+                               uint16_t columns,
+                               int *out_own_fd,
+                               int *out_program_fd)
 {
-    int own_fd = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
+    int own_fd = open(ptmx, O_RDWR | O_NOCTTY | O_CLOEXEC);
     if (own_fd < 0) {
         return -errno;
     }

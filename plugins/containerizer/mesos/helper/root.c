@@ -12,9 +12,11 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "devices.h"
 #include "fault.h"
 #include "inside.h"
 #include "kit/files.h"
+#include "mounts.h"
 #include "network.h"
 #include "overlay.h"
 #include "procs.h"
@@ -29,6 +31,11 @@ struct entry {
     unsigned long flags;
     const char *data;
 };
+
+static bool is_privileged(const struct nat_spec *spec)
+{
+    return (spec->flags & NAT_PRIVILEGED) != 0;
+}
 
 static int place_fault(const char *path, int err, struct nat_fault *fault)
 {
@@ -47,15 +54,20 @@ static int mount_on(int place, const struct entry *e)
 
 static int make_mounts(const struct nat_spec *spec, int root, struct nat_fault *fault)
 {
-    char shm[PATH_MAX];
+    char shm[PATH_MAX], pts[PATH_MAX / 2];
+    bool is_docker = (spec->flags & NAT_DOCKER) != 0;
     /* nat_ipc_make() has made this path, so it fits. */
     (void)nat_join(shm, sizeof(shm), spec->state_dir, NAT_SHM_NAME);
+    (void)nat_join(pts, sizeof(pts), spec->state_dir,
+                   NAT_PTS_NAME); /* or the mount fails */
+    const struct entry new_terminals = {"/dev/pts", "devpts", "devpts",
+                                        MS_NOSUID | MS_NOEXEC,
+                                        "newinstance,ptmxmode=0666,mode=0620,gid=5"};
     const struct entry entries[] = {
         {"/proc", "proc", "proc", SAFE, NULL},
-        {"/sys", "sysfs", "sysfs", SAFE | MS_RDONLY, NULL},
+        {"/sys", "sysfs", "sysfs", is_privileged(spec) ? SAFE : SAFE | MS_RDONLY, NULL},
         {"/dev", "tmpfs", "tmpfs", MS_NOSUID, "mode=755,size=64m"},
-        {"/dev/pts", "devpts", "devpts", MS_NOSUID | MS_NOEXEC,
-         "newinstance,ptmxmode=0666,mode=0620,gid=5"},
+        is_docker ? (struct entry){"/dev/pts", pts, NULL, MS_BIND, NULL} : new_terminals,
         {"/dev/shm", shm, NULL, MS_BIND, NULL},
         {"/dev/mqueue", "mqueue", "mqueue", SAFE, NULL},
     };
@@ -145,7 +157,7 @@ static int hide_host(int root, bool is_masked, struct nat_fault *fault)
 
 /* Show one group. A hierarchy with several controllers, such as "cpu,cpuacct", also gets
  * a link for each of them. */
-static int show_group(int root, const struct nat_view *v)
+static int show_group(int root, const struct nat_view *v, bool is_writable)
 {
     char path[64];
     int rc = nat_join(path, sizeof(path), CGROUPS, v->name);
@@ -154,7 +166,7 @@ static int show_group(int root, const struct nat_view *v)
         return rc < 0 ? rc : -errno;
     }
     rc = mount_on(place, &(struct entry){.source = v->path, .flags = MS_BIND});
-    rc = rc < 0 ? rc : make_read_only(root, path);
+    rc = rc < 0 || is_writable ? rc : make_read_only(root, path);
     if (rc < 0 || strchr(v->name, ',') == NULL) {
         return rc;
     }
@@ -181,7 +193,7 @@ static int show_groups(const struct nat_spec *spec, int root, struct nat_fault *
         rc = place < 0 ? -errno : mount_on(place, &top);
     }
     for (size_t i = 0; rc == 0 && i < spec->view_count; i++) {
-        rc = show_group(root, &spec->views[i]);
+        rc = show_group(root, &spec->views[i], is_privileged(spec));
     }
     if (rc == 0 && is_v1) {
         rc = make_read_only(root, CGROUPS);
@@ -288,17 +300,71 @@ static int place_sandbox(const struct nat_spec *spec, int root, struct nat_fault
     return rc < 0 ? place_fault(spec->inside, -rc, fault) : 0;
 }
 
+/* ---- the type DOCKER ---- */
+
+/* If one of these were a link, its mount could cover the root, or end up where the paths
+ * that hide the host do not lead. */
+static int check_system_directories(int root, struct nat_fault *fault)
+{
+    static const char *const names[] = {"proc", "sys", "dev"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct stat st;
+        if (fstatat(root, names[i], &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+            !S_ISDIR(st.st_mode)) {
+            return nat_fault_set(fault, 0, "'/%s' of the image is not a directory",
+                                 names[i]);
+        }
+    }
+    return 0;
+}
+
+/* These counters show what other processes of the host do. */
+static int mask_throttling(int root, struct nat_fault *fault)
+{
+    long count = sysconf(_SC_NPROCESSORS_CONF);
+    for (long i = 0; i < count; i++) {
+        char path[80];
+        snprintf(path, sizeof(path), "/sys/devices/system/cpu/cpu%ld/thermal_throttle",
+                 i);
+        int rc = mask(root, path);
+        if (rc < 0) {
+            return place_fault(path, -rc, fault);
+        }
+    }
+    return 0;
+}
+
+/* The command's terminal is the first one of the container's devpts. */
+static int link_console(int root, struct nat_fault *fault)
+{
+    int dev = nat_inside_open(root, "/dev");
+    int rc = dev < 0 || symlinkat("pts/0", dev, "console") < 0 ? -errno : 0;
+    plug_close(dev);
+    return rc < 0 ? place_fault("/dev/console", -rc, fault) : 0;
+}
+
+static int
+furnish_as_docker(const struct nat_spec *spec, int root, struct nat_fault *fault)
+{
+    if (check_system_directories(root, fault) < 0 ||
+        nat_mounts_prepare(spec, root, fault) < 0 || make_mounts(spec, root, fault) < 0 ||
+        show_groups(spec, root, fault) < 0 || fill_dev(root, fault) < 0 ||
+        (spec->window != 0 && link_console(root, fault) < 0) ||
+        nat_devices_add(spec, root, fault) < 0) {
+        return -1;
+    }
+    if (!is_privileged(spec) &&
+        (hide_host(root, true, fault) < 0 || mask_throttling(root, fault) < 0)) {
+        return -1;
+    }
+    return nat_mounts_make(spec, root, fault);
+}
+
 /* ---- creating and entering the root directory ---- */
 
-int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
+static int
+furnish_as_mesos(const struct nat_spec *spec, int root, struct nat_fault *fault)
 {
-    if (spec->layer_count == 0 || spec->inside == NULL) {
-        return nat_fault_set(fault, EPROTO, "description of an image");
-    }
-    int root = nat_overlay_make(spec, fault);
-    if (root < 0) {
-        return root;
-    }
     int rc = make_mounts(spec, root, fault);
     if (rc == 0) {
         rc = show_groups(spec, root, fault);
@@ -315,6 +381,20 @@ int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
     if (rc == 0) {
         rc = place_sandbox(spec, root, fault);
     }
+    return rc;
+}
+
+int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
+{
+    if (spec->layer_count == 0 || spec->inside == NULL) {
+        return nat_fault_set(fault, EPROTO, "description of an image");
+    }
+    int root = nat_overlay_make(spec, fault);
+    if (root < 0) {
+        return root;
+    }
+    bool is_docker = (spec->flags & NAT_DOCKER) != 0;
+    int rc = (is_docker ? furnish_as_docker : furnish_as_mesos)(spec, root, fault);
     if (rc < 0) {
         close(root);
     }

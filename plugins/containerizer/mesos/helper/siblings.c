@@ -143,7 +143,7 @@ static int try_one(const struct nat_spec *spec, const char *state_dir, int *out_
     struct nat_spec other = {0};
     struct nat_fault fault;
     int tree = -1;
-    if (nat_enter_find(state_dir, &buf, &other, &fault) == 0 &&
+    if (nat_enter_find(state_dir, "record", &buf, &other, &fault) == 0 &&
         is_sibling(spec, &other)) {
         tree = take_from(&other, state_dir, out_rc);
     }
@@ -203,7 +203,9 @@ static int make_shm(const struct nat_spec *spec, const char *place, bool has_nam
         snprintf(data, sizeof(data), "mode=1777,size=%llu",
                  (unsigned long long)spec->shm_bytes);
     }
-    return mount("shm", place, "tmpfs", MS_NOSUID | MS_NODEV, data) < 0 ? -errno : 0;
+    unsigned long flags =
+        MS_NOSUID | MS_NODEV | ((spec->flags & NAT_DOCKER) != 0 ? MS_NOEXEC : 0ul);
+    return mount("shm", place, "tmpfs", flags, data) < 0 ? -errno : 0;
 }
 
 int nat_ipc_make(const struct nat_spec *spec, struct nat_fault *fault)

@@ -125,6 +125,14 @@ static char **text_member(struct nat_spec *s, uint8_t key)
         return &s->oom_score;
     case NAT_KEY_RESOLVERS:
         return &s->resolvers;
+    case NAT_KEY_HOST_NAME:
+        return &s->host_name;
+    case NAT_KEY_DOMAIN_NAME:
+        return &s->domain_name;
+    case NAT_KEY_APPARMOR:
+        return &s->apparmor;
+    case NAT_KEY_NOTICE:
+        return &s->notice;
     default:
         return NULL;
     }
@@ -232,6 +240,14 @@ static bool take_field(struct nat_spec *s, const struct nat_field *f)
         s->filter = f->data;
         s->filter_len = f->len;
         return true;
+    case NAT_KEY_SECOND_FILTER:
+        s->second_filter = f->data;
+        s->second_filter_len = f->len;
+        return true;
+    case NAT_KEY_MOUNT:
+    case NAT_KEY_DEVICE:
+    case NAT_KEY_SYSCTL:
+        return nat_field_second(f, 1) != NULL;
     case NAT_KEY_LEAVE:
         return take_cgroup(s->leaves, &s->leave_count, NAT_LEAVES_MAX, f);
     default:
@@ -244,7 +260,7 @@ int nat_spec_decode(const struct nat_frame *frame,
                     struct nat_spec *out,
                     struct nat_fault *fault)
 {
-    *out = (struct nat_spec){0};
+    *out = (struct nat_spec){.frame = *frame};
     struct counts n = {0};
     if (count_fields(frame, &n) < 0) {
         return nat_fault_set(fault, EPROTO, "launch description");
@@ -262,6 +278,22 @@ int nat_spec_decode(const struct nat_frame *frame,
         }
     }
     return 0;
+}
+
+bool nat_spec_next(const struct nat_spec *spec,
+                   enum nat_key key,
+                   size_t *at,
+                   struct nat_entry *out)
+{
+    struct nat_field f;
+    while (nat_field_next(&spec->frame, at, &f) > 0) {
+        if (f.key == key) {
+            *out = (struct nat_entry){(uint8_t)f.data[0], f.data + 1,
+                                      nat_field_second(&f, 1)};
+            return true;
+        }
+    }
+    return false;
 }
 
 void nat_spec_release(struct nat_spec *spec)

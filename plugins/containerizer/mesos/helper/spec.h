@@ -13,7 +13,7 @@
 
 #define NAT_CGROUPS_MAX 16
 #define NAT_LEAVES_MAX 4
-#define NAT_VIEWS_MAX 4
+#define NAT_VIEWS_MAX 6
 #define NAT_RLIMITS_MAX 16
 #define NAT_LAYERS_MAX 127
 
@@ -75,6 +75,10 @@ struct nat_spec {
     size_t filter_len;            /* in bytes; 0: none */
     int stop_signal;              /* 0: SIGTERM */
     uint32_t window;              /* NAT_KEY_WINDOW; 0: no terminal */
+    void *second_filter;
+    size_t second_filter_len;
+    char *host_name, *domain_name, *apparmor, *notice; /* each may be NULL */
+    struct nat_frame frame;                            /* for nat_spec_next() */
     int64_t pid;
     uint64_t start;
     void *block;
@@ -85,5 +89,16 @@ int nat_spec_decode(const struct nat_frame *frame,
                     struct nat_spec *out,
                     struct nat_fault *fault);
 void nat_spec_release(struct nat_spec *spec);
+
+/* A field with a byte of flags and two strings, such as NAT_KEY_MOUNT. */
+struct nat_entry {
+    uint8_t flags;
+    char *first, *second;
+};
+/* Step through the fields with this key. *at starts at 0. Returns false at the end. */
+bool nat_spec_next(const struct nat_spec *spec,
+                   enum nat_key key,
+                   size_t *at,
+                   struct nat_entry *out);
 
 #endif

@@ -221,10 +221,8 @@ int nat_state_write_image(const char *dir, const struct nat_out *o)
     return rc;
 }
 
-int nat_state_write_record(int dir_fd,
-                           const struct nat_spec *spec,
-                           pid_t pid,
-                           uint64_t start)
+int nat_state_write_record(
+    int dir_fd, const char *name, const struct nat_spec *spec, pid_t pid, uint64_t start)
 {
     struct nat_out o = {0};
     nat_out_begin(&o, NAT_RECORD);
@@ -241,7 +239,7 @@ int nat_state_write_record(int dir_fd,
     /* After a reboot, the recorded pid belongs to another process. So record the boot id,
      * too. */
     nat_out_text(&o, NAT_KEY_BOOT, spec->boot != NULL ? spec->boot : "");
-    int rc = nat_out_end(&o) ? put_file(dir_fd, "record", &o) : -ENOMEM;
+    int rc = nat_out_end(&o) ? put_file(dir_fd, name, &o) : -ENOMEM;
     nat_out_release(&o);
     return rc;
 }

@@ -50,10 +50,8 @@ int nat_state_remove(const char *dir);
 
 /* Write the file "image". */
 int nat_state_write_image(const char *dir, const struct nat_out *o);
-int nat_state_write_record(int dir_fd,
-                           const struct nat_spec *spec,
-                           pid_t pid,
-                           uint64_t start);
+int nat_state_write_record(
+    int dir_fd, const char *name, const struct nat_spec *spec, pid_t pid, uint64_t start);
 int nat_state_write_status(int dir_fd, const struct nat_status *s);
 /* Read the file "record" or "status" into *buf, which the caller frees, and parse the
  * frame in it. -ENOENT: there is no such file. -EBADMSG: it is damaged. */

@@ -29,16 +29,20 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "channel.h"
 #include "containers/output_times.h"
+#include "devices.h"
 #include "enter.h"
 #include "fault.h"
 #include "groups.h"
 #include "inside.h"
 #include "kit/files.h"
+#include "mounts.h"
+#include "namespaces.h"
 #include "network.h"
 #include "outputs.h"
 #include "procs.h"
@@ -74,7 +78,8 @@ struct supervisor {
     /* A socket on which the child reports whether its exec succeeded. -1 after the
      * report. */
     int start_fd;
-    pid_t self; /* our pid on the host */
+    int stdin_fd; /* for the command of a container with NAT_DOCKER */
+    pid_t self;   /* our pid on the host */
     pid_t task;
     char boot[NAT_BOOT_ID_SIZE];
     bool is_nested;  /* the command is process 1 of a PID namespace below ours */
@@ -97,6 +102,11 @@ static bool in_namespaces(const struct supervisor *s)
 static bool has_image(const struct supervisor *s)
 {
     return (s->spec.flags & NAT_IMAGE) != 0;
+}
+
+static bool is_docker(const struct supervisor *s)
+{
+    return (s->spec.flags & NAT_DOCKER) != 0;
 }
 
 static void send_fault(struct supervisor *s, enum nat_frame_type type)
@@ -149,6 +159,16 @@ static void pass_on(struct supervisor *s, int signal_number)
         /* The agent sends SIGTERM to stop a task. As with `docker stop`, the image may
          * name another signal for that. */
         signal_number = s->spec.stop_signal;
+    }
+    if (is_docker(s) && signal_number != SIGKILL &&
+        (!is_stop || (s->spec.flags & NAT_SIGNALS_FIRST) != 0)) {
+        /* The kernel ends a nested namespace with its first process. */
+        s->is_in_grace_period |= is_stop && s->is_nested;
+        s->search_ms = is_stop ? UINT64_MAX : s->search_ms;
+        if (!s->has_ended) {
+            (void)kill(s->task, signal_number);
+        }
+        return;
     }
     if (!is_stop || signal_number == SIGKILL) {
         signal_all(s, signal_number);
@@ -210,7 +230,8 @@ static bool remove_groups(const struct supervisor *s)
 
 static int write_record(struct supervisor *s, uint64_t start_ticks)
 {
-    int rc = nat_state_write_record(s->state_fd, &s->spec, s->self, start_ticks);
+    int rc =
+        nat_state_write_record(s->state_fd, "record", &s->spec, s->self, start_ticks);
     return rc < 0 ? nat_fault_set(&s->fault, -rc, "write '%s/record'", s->spec.state_dir)
                   : 0;
 }
@@ -223,7 +244,8 @@ static _Noreturn void finish_failed(struct supervisor *s)
     if (s->state_fd >= 0 && !s->status.leftover) {
         (void)unlinkat(s->state_fd, "record", 0);
     } else if (s->state_fd >= 0) {
-        (void)nat_state_write_record(s->state_fd, &s->spec, s->self, 0); /* best effort */
+        (void)nat_state_write_record(s->state_fd, "record", &s->spec, s->self,
+                                     0); /* best effort */
     }
     send_fault(s, NAT_FAILED);
     _exit(1);
@@ -243,6 +265,8 @@ static _Noreturn void finish(struct supervisor *s)
     }
     /* The command may have ended before poll() reported the OOM. */
     s->status.oom |= nat_oom_is_at_limit(&s->spec, &s->oom);
+    /* A container with NAT_DOCKER may have survived that, and then succeeded. */
+    s->status.oom &= !is_docker(s) || (s->status.wait_status != 0 && !s->status.asked);
     s->status.is_host_oom = !s->status.oom && !s->status.asked &&
                             s->status.wait_status != 0 && nat_oom_kills(&s->spec) > 0;
     s->status.mem_limit_bytes = nat_memory_limit_bytes(&s->spec);
@@ -316,11 +340,12 @@ static bool is_over(const struct supervisor *s)
 }
 
 /* When the container is out of memory, the kernel kills one of its processes. The others
- * can rarely work without it. So kill the whole container. */
+ * can rarely work without it. So kill the whole container. Docker leaves that to the
+ * container's first process. */
 static void on_oom(struct supervisor *s)
 {
     s->status.oom |= nat_oom_is_at_limit(&s->spec, &s->oom);
-    if (s->status.oom || nat_oom_kills(&s->spec) > 0) {
+    if (!is_docker(s) && (s->status.oom || nat_oom_kills(&s->spec) > 0)) {
         kill_all(s);
     }
 }
@@ -463,8 +488,6 @@ static _Noreturn void wait_for_events(struct supervisor *s)
 {
     while (!is_over(s)) {
         int timeout_ms = on_time(s);
-        bool is_copying =
-            s->outputs.has_files && !s->outputs.is_resting && !s->terminal.is_client_full;
         struct pollfd p[POLL_CLIENTS + NAT_CLIENTS_MAX] = {
             /* Wake up when the child closes its end, and not for each of its messages. */
             [POLL_START] = {.fd = s->start_fd, .events = 0},
@@ -477,8 +500,7 @@ static _Noreturn void wait_for_events(struct supervisor *s)
             p[POLL_CLIENTS + i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
         }
         for (int i = 0; i < NAT_OUTPUTS; i++) {
-            int fd = is_copying ? s->outputs.v[i].pipe_fd : -1;
-            p[POLL_OUTPUTS + i] = (struct pollfd){.fd = fd, .events = POLLIN};
+            p[POLL_OUTPUTS + i] = nat_outputs_poll(&s->outputs, i);
         }
         nat_terminal_poll(&s->terminal, &p[POLL_TERMINAL]);
         nat_resolv_conf_poll(&s->resolv_conf, &p[POLL_MOUNTS], &timeout_ms);
@@ -530,8 +552,28 @@ static int make_root(struct supervisor *s)
     if (rc == 0) {
         nat_root_add_directories(&s->spec, root);
     }
+    if (rc == 0 && (s->spec.flags & NAT_READ_ONLY) != 0) {
+        rc = nat_mounts_seal_root(root, &s->fault);
+    }
     close(root);
     return rc;
+}
+
+/* In the command's process: leave the record by which other programs find it (exec.c),
+ * and replace the connection to the plugin on descriptor 0. */
+static int become_first(struct supervisor *s)
+{
+    uint64_t start_ticks = 0;
+    int rc = learn_own_pid(s, &start_ticks);
+    if (rc < 0) {
+        return rc;
+    }
+    rc = nat_state_write_record(s->state_fd, NAT_FIRST_NAME, &s->spec, s->self,
+                                start_ticks);
+    if (rc == 0 && dup2(s->stdin_fd, STDIN_FILENO) < 0) {
+        rc = -errno;
+    }
+    return rc < 0 ? nat_fault_set(&s->fault, -rc, "set up the first process") : 0;
 }
 
 /* This runs in the command's process. A new /proc shows the PID namespace of the process
@@ -543,7 +585,8 @@ static int furnish_image(void *arg, struct nat_fault *fault)
     if (!has_image(s)) {
         return 0;
     }
-    int rc = make_root(s);
+    int rc = is_docker(s) ? become_first(s) : 0;
+    rc = rc < 0 ? rc : make_root(s);
     plug_close(s->lock_fd);
     *fault = s->fault;
     return rc < 0 || !in_namespaces(s) ? rc : nat_mounts_proc(fault);
@@ -575,6 +618,9 @@ static int make_mounts(struct supervisor *s)
     if (rc == 0) {
         rc = nat_ipc_make(&s->spec, &s->fault);
     }
+    if (rc == 0 && is_docker(s)) {
+        rc = nat_namespaces_finish(&s->spec, &s->fault);
+    }
     if (rc == 0) {
         rc = nat_volumes_make(&s->spec, -1, &s->fault);
     }
@@ -595,6 +641,44 @@ static int open_signals(struct supervisor *s)
     return s->signal_fd < 0 ? nat_fault_set(&s->fault, errno, "signalfd") : 0;
 }
 
+/* For NAT_DOCKER: choose the command's stdin, and connect a client to the output. */
+static int connect_streams(struct supervisor *s)
+{
+    int fds[2];
+    if ((s->spec.flags & NAT_CLIENT) != 0 && s->spec.window != 0) {
+        /* The three descriptors are the same socket. */
+        s->terminal.client_fd = NAT_CLIENT_FD + 1;
+        close(NAT_CLIENT_FD + 2);
+        (void)fcntl(s->terminal.client_fd, F_SETFL, O_NONBLOCK); /* it is valid */
+        s->stdin_fd = NAT_CLIENT_FD;
+    } else if ((s->spec.flags & NAT_CLIENT) != 0) {
+        s->stdin_fd = NAT_CLIENT_FD;
+        for (int i = 0; i < NAT_OUTPUTS; i++) {
+            s->outputs.v[i].client_fd = NAT_CLIENT_FD + 1 + i;
+        }
+    } else if ((s->spec.flags & NAT_OPEN_STDIN) != 0) {
+        /* The end for writing stays open until the supervisor exits. */
+        s->stdin_fd = pipe2(fds, O_CLOEXEC) == 0 ? fds[0] : -1;
+    } else {
+        return (s->stdin_fd = open("/dev/null", O_RDONLY | O_CLOEXEC)) < 0 ? -errno : 0;
+    }
+    /* The command must be able to open /dev/stdin, as in nat_outputs_open(). */
+    return s->stdin_fd < 0 || fchmod(s->stdin_fd, 0666) < 0 ? -errno : 0;
+}
+
+static int open_docker_streams(struct supervisor *s, int times_folder)
+{
+    if ((s->spec.window != 0 &&
+         nat_terminal_open(&s->terminal, &s->spec, &s->fault) < 0) ||
+        nat_outputs_open(&s->outputs, &s->terminal, &s->spec, times_folder, &s->fault) <
+            0 ||
+        nat_outputs_open_files(&s->outputs, &s->spec, &s->fault) < 0) {
+        return -1;
+    }
+    int rc = connect_streams(s);
+    return rc < 0 ? nat_fault_set(&s->fault, -rc, "open the command's stdin") : 0;
+}
+
 /* Create everything that the command needs. The record is written before the fork, so
  * that a later clean-up can tell that the command may have run. */
 static int set_up(struct supervisor *s)
@@ -606,7 +690,7 @@ static int set_up(struct supervisor *s)
     if (rc == 0) {
         rc = open_signals(s);
     }
-    if (rc == 0 && s->spec.window != 0) {
+    if (rc == 0 && s->spec.window != 0 && !is_docker(s)) {
         rc = nat_terminal_open(&s->terminal, &s->spec, &s->fault);
     }
     if (rc == 0) {
@@ -615,7 +699,9 @@ static int set_up(struct supervisor *s)
     if (rc == 0 && nat_resolv_conf_cover(&s->resolv_conf, &s->spec, &s->fault) < 0) {
         send_fault(s, NAT_WARNING);
     }
-    if (rc == 0) {
+    if (rc == 0 && is_docker(s)) {
+        rc = open_docker_streams(s, times_folder);
+    } else if (rc == 0) {
         rc = nat_outputs_open(&s->outputs, &s->terminal, &s->spec, times_folder,
                               &s->fault);
     }
@@ -642,6 +728,7 @@ static int start(struct supervisor *s)
         s->task = nat_task_fork(&s->spec, furnish_image, s, &s->start_fd, &s->fault);
         rc = s->task < 0 ? -1 : 0;
     }
+    plug_close(s->stdin_fd);
     plug_close(s->lock_fd);
     return rc;
 }
@@ -668,6 +755,9 @@ static int prepare(struct supervisor *s)
         s->spec.cgroup_count = 0;
         return rc;
     }
+    if (is_docker(s) && nat_devices_restrict(&s->spec, &s->fault) < 0) {
+        return -1;
+    }
     bool is_in_v2 = (s->spec.flags & NAT_IN_V2) != 0;
     if (nat_groups_leave(&s->spec, false, &s->fault) < 0 ||
         (!is_in_v2 && nat_groups_leave(&s->spec, true, &s->fault) < 0)) {
@@ -682,6 +772,7 @@ _Noreturn void nat_supervise(int plugin_fd, int listen_fd)
                            .signal_fd = -1,
                            .oom = {.fd = -1, .parent_fd = -1},
                            .start_fd = -1,
+                           .stdin_fd = -1,
                            .terminal = {.fd = -1, .client_fd = -1}};
     sigset_t all;
     sigfillset(&all);

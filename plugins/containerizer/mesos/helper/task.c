@@ -110,11 +110,18 @@ struct child_args {
 static _Noreturn void child_main(const struct nat_spec *spec, const struct child_args *a)
 {
     struct nat_fault fault = {0};
-    if (a->first_step(a->arg, &fault) < 0 ||
-        nat_child_prepare(spec, a->is_in_v2, &fault) < 0 ||
-        separate(spec, a->supervisor, &fault) < 0 ||
-        open_stdio(spec, a->fault_fd, &fault) < 0 ||
-        (spec->workdir != NULL && nat_child_go(spec, &fault) < 0)) {
+    if ((spec->flags & NAT_DOCKER) != 0) {
+        if (a->first_step(a->arg, &fault) < 0 ||
+            nat_child_prepare_docker(spec, NULL, a->is_in_v2, a->fault_fd, &fault) < 0 ||
+            (setsid() < 0 && nat_fault_set(&fault, errno, "make a session") < 0) ||
+            (spec->window != 0 && nat_terminal_take(&fault) < 0)) {
+            nat_child_fail(a->fault_fd, &fault);
+        }
+    } else if (a->first_step(a->arg, &fault) < 0 ||
+               nat_child_prepare(spec, a->is_in_v2, &fault) < 0 ||
+               separate(spec, a->supervisor, &fault) < 0 ||
+               open_stdio(spec, a->fault_fd, &fault) < 0 ||
+               (spec->workdir != NULL && nat_child_go(spec, &fault) < 0)) {
         nat_child_fail(a->fault_fd, &fault);
     }
     nat_child_exec(spec, a->fault_fd);

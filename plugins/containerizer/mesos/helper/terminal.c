@@ -2,11 +2,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "kit/files.h"
+#include "procs.h"
 #include "pty.h"
 
 int nat_terminal_open(struct nat_terminal *t,
@@ -14,8 +19,13 @@ int nat_terminal_open(struct nat_terminal *t,
                       struct nat_fault *fault)
 {
     int own = -1;
-    int rc = nat_pty_open((uint16_t)(spec->window >> 16), (uint16_t)spec->window, &t->fd,
-                          &own);
+    char ptmx[PATH_MAX] = NAT_HOST_PTMX;
+    if ((spec->flags & NAT_DOCKER) != 0) {
+        /* If the path does not fit, it is "". */
+        (void)nat_join(ptmx, sizeof(ptmx), spec->state_dir, NAT_PTS_NAME "/ptmx");
+    }
+    int rc = nat_pty_open(ptmx, (uint16_t)(spec->window >> 16), (uint16_t)spec->window,
+                          &t->fd, &own);
     /* The task's user must be able to open the terminal again. */
     if (rc == 0 && (fcntl(t->fd, F_SETFL, O_NONBLOCK) < 0 ||
                     (spec->has_user && fchown(own, spec->uid, (gid_t)-1) < 0) ||
@@ -31,6 +41,24 @@ int nat_terminal_take(struct nat_fault *fault)
     return dup2(STDOUT_FILENO, STDIN_FILENO) < 0 || ioctl(STDIN_FILENO, TIOCSCTTY, 0) < 0
                ? nat_fault_set(fault, errno, "take the terminal")
                : 0;
+}
+
+void nat_terminal_reopen(void)
+{
+    struct stat own, found;
+    char path[32];
+    if (fstat(STDOUT_FILENO, &own) < 0 || !S_ISCHR(own.st_mode)) {
+        return;
+    }
+    (void)snprintf(path, sizeof(path), "/dev/pts/%u", minor(own.st_rdev)); /* fits */
+    int fd = open(path, O_RDWR | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0 && fstat(fd, &found) == 0 && found.st_dev == own.st_dev &&
+        found.st_ino == own.st_ino) {
+        for (int i = 0; i < 3; i++) {
+            (void)dup2(fd, i); /* otherwise the earlier descriptor stays */
+        }
+    }
+    plug_close(fd);
 }
 
 void nat_terminal_resize(const struct nat_terminal *t, uint32_t window)
@@ -97,12 +125,17 @@ void nat_terminal_show(struct nat_terminal *t, const char *data, size_t len)
     if (t->client_fd < 0 || len == 0) {
         return;
     }
-    /* A socket counts as writable while most of its buffer is free. That is far more than
-     * a terminal holds. */
-    struct pollfd p = {.fd = t->client_fd, .events = POLLOUT};
-    if (send(t->client_fd, data, len, MSG_NOSIGNAL) != (ssize_t)len) {
+    if (!nat_stream_pass(t->client_fd, data, len, &t->is_client_full)) {
         disconnect(t);
-    } else {
-        t->is_client_full = poll(&p, 1, 0) == 0;
     }
+}
+
+bool nat_stream_pass(int fd, const char *data, size_t len, bool *out_is_full)
+{
+    /* A socket counts as writable while most of its buffer is free. That is far more than
+     * one piece of output. */
+    struct pollfd p = {.fd = fd, .events = POLLOUT};
+    bool is_sent = send(fd, data, len, MSG_NOSIGNAL | MSG_DONTWAIT) == (ssize_t)len;
+    *out_is_full = is_sent && poll(&p, 1, 0) == 0;
+    return is_sent;
 }

@@ -28,6 +28,9 @@ int nat_terminal_open(struct nat_terminal *t,
                       struct nat_fault *fault);
 /* In the command's process, which leads a session: take the terminal, also as stdin. */
 int nat_terminal_take(struct nat_fault *fault);
+/* In a container's root directory: open the terminal of the standard streams again by
+ * its path there. ttyname() of musl finds only that path. */
+void nat_terminal_reopen(void);
 /* `window` is the value of NAT_KEY_WINDOW. */
 void nat_terminal_resize(const struct nat_terminal *t, uint32_t window);
 /* The client has sent NAT_ATTACH. It replaces the old connection, and leaves its slot. */
@@ -41,5 +44,8 @@ void nat_terminal_poll(const struct nat_terminal *t, struct pollfd p[2]);
 void nat_terminal_on_ready(struct nat_terminal *t, const struct pollfd p[2]);
 /* Pass on one piece of output. */
 void nat_terminal_show(struct nat_terminal *t, const char *data, size_t len);
+/* Send one piece of output to a client's socket without waiting. Returns false if the
+ * client is gone. While *out_is_full is true, wait for POLLOUT before the next piece. */
+bool nat_stream_pass(int fd, const char *data, size_t len, bool *out_is_full);
 
 #endif

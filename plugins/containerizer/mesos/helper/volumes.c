@@ -16,11 +16,7 @@
 #include "fault.h"
 #include "inside.h"
 #include "kit/files.h"
-
-/* These numbers are not in the headers of every libc. On all architectures, the number of
- * mount_setattr() is 14 above that of open_tree(). */
-#define MOUNT_SETATTR (SYS_open_tree + 14)
-#define ALL_BELOW 0x8000u /* AT_RECURSIVE */
+#include "mount_calls.h"
 
 /* Hide our mounts from the host. But mounts that the operator adds on the host later are
  * still visible in the container. */
@@ -178,7 +174,7 @@ static void make_on_host(const char *path, char *part, size_t size)
 /* Open the host path. If it is relative, it is a directory below the sandbox, which is
  * created if it is missing. As under Docker, a container with an image also gets a
  * directory for a missing absolute path. */
-static int open_source(const struct nat_spec *spec, const struct nat_volume *v)
+int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume *v)
 {
     char dir[PATH_MAX];
     const char *in_parent = below_parent(spec->sandbox, v->host, dir, sizeof(dir));
@@ -295,7 +291,7 @@ static int seal(const char *path)
     if (mount(NULL, path, NULL, MS_REC | MS_PRIVATE, NULL) < 0) {
         return -errno;
     }
-    if (syscall(MOUNT_SETATTR, AT_FDCWD, path, ALL_BELOW, &attributes,
+    if (syscall(NAT_SYS_MOUNT_SETATTR, AT_FDCWD, path, NAT_AT_RECURSIVE, &attributes,
                 sizeof(attributes)) == 0) {
         return 0;
     }
@@ -315,11 +311,12 @@ static int bind_tamed(const char *from, const char *to, const char *path)
         TO_LINK = 0x10
     }; /* of open_tree() and move_mount() */
     const uint64_t attributes[4] = {MS_NOSUID | MS_NODEV}; /* see seal() */
-    int tree = (int)syscall(SYS_open_tree, AT_FDCWD, from, COPY | O_CLOEXEC | ALL_BELOW);
+    int tree =
+        (int)syscall(SYS_open_tree, AT_FDCWD, from, COPY | O_CLOEXEC | NAT_AT_RECURSIVE);
     bool is_done =
         tree >= 0 &&
-        syscall(MOUNT_SETATTR, tree, "", AT_EMPTY_PATH, attributes, sizeof(attributes)) ==
-            0 &&
+        syscall(NAT_SYS_MOUNT_SETATTR, tree, "", AT_EMPTY_PATH, attributes,
+                sizeof(attributes)) == 0 &&
         syscall(SYS_move_mount, tree, "", AT_FDCWD, to, FROM_FD | TO_LINK) == 0;
     plug_close(tree);
     struct statvfs st;
@@ -366,7 +363,7 @@ static int bind_volume(const struct nat_spec *spec,
                        struct nat_fault *fault)
 {
     struct stat st;
-    int source = open_source(spec, v);
+    int source = nat_volumes_open_source(spec, v);
     if (source < 0 || fstat(source, &st) < 0) {
         int rc = nat_fault_set(fault, errno, "volume '%s': host path '%s'", v->container,
                                v->host);
@@ -404,7 +401,7 @@ static int link_volume(const struct nat_spec *spec,
         return volume_fault(fault, v, 0,
                             "needs a mount namespace, which the agent may not make here");
     }
-    int source = open_source(spec, v);
+    int source = nat_volumes_open_source(spec, v);
     if (source < 0) {
         return nat_fault_set(fault, errno, "volume '%s': host path '%s'", v->container,
                              v->host);

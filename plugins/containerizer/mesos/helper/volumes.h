@@ -23,5 +23,8 @@ int nat_mounts_proc(struct nat_fault *fault);
  * sandbox. The call after nat_root_make(), with the container's root directory, creates
  * all other volumes. */
 int nat_volumes_make(const struct nat_spec *spec, int root_fd, struct nat_fault *fault);
+/* Open the host path of a volume with O_PATH, and create it if the container's type asks
+ * for that. Returns -1 with errno on failure. */
+int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume *v);
 
 #endif

@@ -117,7 +117,40 @@ enum nat_key {
      * only this much later. */
     NAT_KEY_GRACE_MS,
     NAT_KEY_OOM_SCORE, /* oom_score_adj as text; default: 0 */
+    /* The next keys are for NAT_DOCKER. The first three are repeated, and have 1 byte of
+     * flags, a string, NUL, and another string. */
+    /* enum nat_mount_flags; the target; the source, the options of a tmpfs, or the text
+     */
+    NAT_KEY_MOUNT = 96,
+    NAT_KEY_DEVICE,    /* BPF_DEVCG_ACC_...; the host's path; the container's path */
+    NAT_KEY_SYSCTL,    /* 0; the name; the value */
+    NAT_KEY_HOST_NAME, /* without it, the container shares the host's UTS namespace */
+    NAT_KEY_DOMAIN_NAME,
+    NAT_KEY_APPARMOR,      /* the name of a loaded profile */
+    NAT_KEY_SECOND_FILTER, /* like NAT_KEY_FILTER; both apply */
+    NAT_KEY_NOTICE,        /* lines for the beginning of the file stderr */
 };
+
+enum nat_mount_flags {
+    NAT_MOUNT_BIND,
+    NAT_MOUNT_TMPFS,
+    NAT_MOUNT_ANONYMOUS, /* a new directory that ends with the container */
+    NAT_MOUNT_TEXT,      /* a new file */
+    NAT_MOUNT_KIND = 3,  /* the mask for the four values above */
+    NAT_MOUNT_READ_ONLY = 1u << 2,
+    NAT_MOUNT_SEEDED = 1u << 3,  /* see seed.h */
+    NAT_MOUNT_CREATES = 1u << 4, /* the source is like that of a NAT_KEY_VOLUME */
+};
+
+/* In the state directory of a container with NAT_DOCKER: a NAT_RECORD of the container's
+ * first process, and the container's devpts in the supervisor's mount namespace. */
+#define NAT_FIRST_NAME "work/first"
+#define NAT_PTS_NAME "work/pts"
+
+/* In this mode, a supervisor gets a client's stdin, stdout and stderr from this
+ * descriptor on. */
+#define NAT_CLIENT_MODE "run-attached"
+#define NAT_CLIENT_FD 4
 
 /* A NAT_WARNING begins with this text if NAT_KEY_RESOLVERS has no effect. */
 #define NAT_LACKS_RESOLVERS "resolv.conf: "
@@ -147,6 +180,18 @@ enum nat_spec_flags {
     NAT_OWN_IPC = 1u << 17,
     NAT_GROUP_IPC = 1u << 18,
     NAT_HOST_IPC = 1u << 19,
+    /* With NAT_IMAGE: the container has the type DOCKER. The later flags need this one.
+     */
+    NAT_DOCKER = 1u << 20,
+    NAT_PRIVILEGED = 1u << 21, /* all devices, and a writable /sys and /proc */
+    NAT_INIT = 1u << 22,       /* see init.h */
+    NAT_READ_ONLY = 1u << 23,  /* the root directory */
+    NAT_NO_NETWORK = 1u << 24,
+    NAT_SIGNALS_FIRST = 1u << 25, /* only the first process gets the stop signal */
+    NAT_OPEN_STDIN = 1u << 26,    /* stdin is a pipe that never ends */
+    /* The supervisor has got a client's three streams (terminal.h, outputs.h). */
+    NAT_CLIENT = 1u << 27,
+    NAT_DETACH = 1u << 28, /* for NAT_EXEC: report the start as a successful end */
 };
 
 /* The arguments of setrlimit(). UINT64_MAX means no limit. */
@@ -156,7 +201,8 @@ struct nat_rlimit {
 
 enum nat_cgroup_flags {
     NAT_CGROUP_V2 = 1u << 0,
-    NAT_CGROUP_MEMORY = 1u << 1, /* this group reports OOM */
+    NAT_CGROUP_MEMORY = 1u << 1,  /* this group reports OOM */
+    NAT_CGROUP_DEVICES = 1u << 2, /* see devices.h */
 };
 
 /* A frame under construction, which grows as needed. A zeroed struct is empty. After a

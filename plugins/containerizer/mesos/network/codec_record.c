@@ -403,6 +403,12 @@ void nat_record_address(const struct nat_record *r, char out[NAT_ADDRESS_SIZE])
     }
 }
 
+const char *nat_record_gateway(const struct nat_record *r)
+{
+    const json_t *list = json_object_get(json_object_get(r->root, "result"), "ips");
+    return text_of(json_array_get(list, 0), "gateway");
+}
+
 static void
 put_words(const json_t *dns, const char *key, const char *line, struct mu_buf *out)
 {

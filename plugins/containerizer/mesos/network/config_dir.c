@@ -15,6 +15,14 @@
 
 enum { FILES_MAX = 1000, FILE_SIZE_MAX = 1024 * 1024 };
 
+/* The range avoids those of Docker, Podman and the private network. */
+static const char default_bridge[] =
+    "{\"cniVersion\": \"0.4.0\", \"name\": \"" NAT_DEFAULT_BRIDGE
+    "\", \"type\": \"bridge\","
+    " \"bridge\": \"mu-bridge\", \"isDefaultGateway\": true, \"ipMasq\": true,"
+    " \"hairpinMode\": true,"
+    " \"ipam\": {\"type\": \"host-local\", \"subnet\": \"10.87.0.0/16\"}}";
+
 static bool is_config(const char *name)
 {
     static const char *const ends[] = {".conf", ".conflist", ".json", ".cni"};
@@ -170,6 +178,10 @@ int nat_config_find(const char *dir,
 {
     struct nat_record *found = NULL;
     int rc = search_dir(dir, name, ports, &found, err);
+    if ((rc == 0 || rc == -ENOENT) && strcmp(name, NAT_DEFAULT_BRIDGE) == 0) {
+        rc = nat_record_make(default_bridge, "the default bridge", name, ports, &found,
+                             err);
+    }
     if (rc == 0) {
         return mu_fail(
             err, MU_E_NOT_FOUND,

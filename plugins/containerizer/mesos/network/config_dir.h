@@ -5,6 +5,9 @@
 
 #include "codec_record.h"
 
+/* The bridge network of the type DOCKER. It is built in, unless a file describes it. */
+#define NAT_DEFAULT_BRIDGE "muster-bridge"
+
 /* `dir` is the directory with the configuration files. `path` lists the directories of
  * the plugins, separated by colons. If several files describe the network, the first in
  * alphabetical order is used. */

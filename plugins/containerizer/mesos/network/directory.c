@@ -3,18 +3,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <net/if.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mount.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "helper/new_network.h"
 #include "helper/procs.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -142,43 +140,12 @@ int nat_net_dir_remove(const char *dir, struct mu_error *err)
 
 #define OWN_PATH "/proc/thread-self/ns/net"
 
-static int raise_loopback(void)
-{
-    struct ifreq lo = {.ifr_name = "lo"};
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    int rc = fd < 0 || ioctl(fd, SIOCGIFFLAGS, &lo) < 0 ? -errno : 0;
-    lo.ifr_flags = (short)(lo.ifr_flags | IFF_UP);
-    if (rc == 0 && ioctl(fd, SIOCSIFFLAGS, &lo) < 0) {
-        rc = -errno;
-    }
-    plug_close(fd);
-    return rc;
-}
-
-/* As under Docker, every user may bind every port of this thread's network, and may ping.
- * The ports belong to the container alone. */
-static void open_low_ports(void)
-{
-    static const char *const settings[][2] = {
-        {"/proc/sys/net/ipv4/ip_unprivileged_port_start", "0"},
-        {"/proc/sys/net/ipv4/ping_group_range", "0 2147483647"}};
-    for (size_t i = 0; i < PLUG_COUNT_OF(settings); i++) {
-        int fd = open(settings[i][0], O_WRONLY | O_CLOEXEC);
-        /* If /proc/sys is read-only, the container keeps the kernel's defaults. */
-        if (fd >= 0) {
-            (void)!write(fd, settings[i][1], strlen(settings[i][1]));
-            close(fd);
-        }
-    }
-}
-
 static int make_and_mount(const char *path, int own)
 {
     if (unshare(CLONE_NEWNET) < 0) {
         return -errno;
     }
-    open_low_ports();
-    int rc = raise_loopback();
+    int rc = nat_new_network_set_up();
     if (rc == 0 && mount(OWN_PATH, path, NULL, MS_BIND, NULL) < 0) {
         rc = -errno;
     }

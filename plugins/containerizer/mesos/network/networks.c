@@ -809,6 +809,11 @@ const char *nat_network_address(const struct nat_network *w)
     return w->address;
 }
 
+const char *nat_network_gateway(const struct nat_network *w)
+{
+    return w->record != NULL ? nat_record_gateway(w->record) : "";
+}
+
 const char *nat_network_dir(const struct nat_network *w)
 {
     return w->dir;

@@ -77,6 +77,7 @@ int nat_network_progress(const struct nat_networks *s,
 bool nat_network_leave(struct nat_network *w, mu_cb cb, void *arg);
 /* The container's address, or "". */
 const char *nat_network_address(const struct nat_network *w);
+const char *nat_network_gateway(const struct nat_network *w); /* or "" */
 const char *nat_network_dir(const struct nat_network *w);
 
 /* ---- after a restart of the agent ---- */

@@ -15,7 +15,7 @@
 
 bool nat_rootfs_is_needed(const struct mu_task_info *task)
 {
-    return task->container.type == MU_CONTAINER_MESOS && task->container.image != NULL;
+    return task->container.type != MU_CONTAINER_NONE && task->container.image != NULL;
 }
 
 /* Images remove the entry point of their base image with [""]. */
@@ -92,6 +92,7 @@ void nat_rootfs_free(struct nat_rootfs *r)
     mu_strings_release(&r->argv);
     mu_strings_release(&r->volumes);
     free(r->workdir);
+    free(r->host_name);
     mu_strings_release(&r->layers);
     free(r->user);
     free(r->program);
@@ -112,6 +113,9 @@ bool nat_rootfs_encode(const struct nat_rootfs *r,
     nat_out_begin(out, NAT_ROOTFS);
     if (r->workdir != NULL) {
         nat_out_text(out, NAT_KEY_WORKDIR, r->workdir);
+    }
+    if (r->host_name != NULL) {
+        nat_out_text(out, NAT_KEY_HOST_NAME, r->host_name);
     }
     nat_out_u64(out, NAT_KEY_UID, user->uid);
     nat_out_u64(out, NAT_KEY_GID, user->gid);
@@ -149,6 +153,7 @@ struct nat_rootfs *nat_rootfs_load(const char *state_dir, struct plug_user *out_
     if (rc == 0 && nat_spec_decode(&frame, &spec, &fault) == 0) {
         r = PLUG_NEW(struct nat_rootfs);
         r->workdir = plug_strdup(spec.workdir);
+        r->host_name = plug_strdup(spec.host_name);
         for (size_t i = 0; i < spec.envc; i++) {
             take_variable(r, spec.envp[i]);
         }

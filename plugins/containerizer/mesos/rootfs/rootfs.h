@@ -17,6 +17,7 @@
 
 struct nat_rootfs {
     struct mu_pairs env; /* of the image */
+    char *host_name;     /* only for the type DOCKER; may be NULL */
     char *workdir;       /* NULL: the sandbox */
     /* Only for the launch: the image's layers, the image's user (NULL:
      * none), and the command. */

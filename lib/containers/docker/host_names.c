@@ -11,7 +11,6 @@
 
 #include "apps/app_of_task.h"
 #include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
-#include "container.h"
 #include "containers/compose_labels.h"
 #include "containers/docker/text.h"
 #include "kit/alloc.h"
@@ -80,26 +79,18 @@ name_of_instance(const struct mu_task_info *task, const char *app, uint64_t numb
     return hashed;
 }
 
-static bool is_name_in_use(const struct dkr_instance *in,
+bool dkr_host_name_is_held(const struct mu_task_info *holder,
+                           const char *held,
                            const struct mu_task_info *task,
-                           const char *app,
                            const char *name)
 {
-    for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
-        struct plug_app_id other;
-        /* After a reboot, each replica that has exited must still get a number of its
-         * own. */
-        bool counts = c->machine.state < DKR_DRAIN || in->is_recovering;
-        if (counts && dkr_equal(c->host_name.s, name) &&
-            !dkr_equal(c->task->id.s, task->id.s) &&
-            plug_app_of_task(c->task->id.s, &other) && dkr_equal(other.s, app)) {
-            return true;
-        }
-    }
-    return false;
+    struct plug_app_id own, other;
+    return dkr_equal(held, name) && !dkr_equal(holder->id.s, task->id.s) &&
+           plug_app_of_task(task->id.s, &own) && plug_app_of_task(holder->id.s, &other) &&
+           dkr_equal(own.s, other.s);
 }
 
-static uint64_t choose_number(const struct dkr_instance *in,
+static uint64_t choose_number(const struct dkr_name_holders *holders,
                               const struct mu_task_info *task,
                               const char *app)
 {
@@ -109,61 +100,66 @@ static uint64_t choose_number(const struct dkr_instance *in,
     }
     uint64_t number = 0;
     while (number < REPLICAS_MAX &&
-           is_name_in_use(in, task, app, name_of_instance(task, app, number).s)) {
+           holders->any_holds(holders->instance, task,
+                              name_of_instance(task, app, number).s)) {
         number++;
     }
     return number;
 }
 
-struct dkr_host_name dkr_host_names_choose(const struct dkr_instance *in,
+struct dkr_host_name dkr_host_names_choose(const struct dkr_name_holders *holders,
                                            const struct mu_task_info *task)
 {
     struct plug_app_id app;
     if (!needs_host_name(task, &app)) {
         return (struct dkr_host_name){0};
     }
-    return name_of_instance(task, app.s, choose_number(in, task, app.s));
+    return name_of_instance(task, app.s, choose_number(holders, task, app.s));
 }
 
-static void
-store_host_name(const struct dkr_container *c, const char *app, uint64_t number)
+static void store_host_name(const struct mu_host *host,
+                            const struct mu_task_info *task,
+                            const char *name,
+                            const char *app,
+                            uint64_t number)
 {
-    const struct dkr_host_name hashed = hashed_name(first_id_of(c->task, app), number);
-    if (dkr_equal(hashed.s, c->host_name.s)) {
+    const struct dkr_host_name hashed = hashed_name(first_id_of(task, app), number);
+    if (dkr_equal(hashed.s, name)) {
         return;
     }
     mu_auto_free char *attribute = plug_format(NAME_ATTRIBUTE "%s", hashed.s);
-    for (size_t i = 0; i < c->task->container.volumes.count; i++) {
-        const char *directory = volume_directory(c->task, i);
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        const char *directory = volume_directory(task, i);
         if (directory != NULL &&
-            lsetxattr(directory, attribute, c->host_name.s, NAME_DIGITS, 0) < 0) {
-            c->in->host->log(c->in->host, MU_WARN,
-                             "a volume cannot store the host name; to keep it, set "
-                             "'hostname' in the Compose file",
-                             "app=%s hostname=%s volume=%s reason=%s", app,
-                             c->host_name.s, directory, mu_strerror(-errno));
+            lsetxattr(directory, attribute, name, NAME_DIGITS, 0) < 0) {
+            host->log(host, MU_WARN,
+                      "a volume cannot store the host name; to keep it, set "
+                      "'hostname' in the Compose file",
+                      "app=%s hostname=%s volume=%s reason=%s", app, name, directory,
+                      mu_strerror(-errno));
         }
     }
 }
 
-void dkr_host_names_keep(struct dkr_container *c, const char *name)
+bool dkr_host_names_keep(const struct mu_host *host,
+                         const struct dkr_name_holders *holders,
+                         const struct mu_task_info *task,
+                         const char *name)
 {
     struct plug_app_id app;
-    if (c->has_kept_host_name || !is_valid_host_name(name) ||
-        !needs_host_name(c->task, &app)) {
-        return;
+    if (!is_valid_host_name(name) || !needs_host_name(task, &app)) {
+        return false;
     }
-    c->has_kept_host_name = true;
-    memcpy(c->host_name.s, name, sizeof(c->host_name.s));
-    uint64_t number = choose_number(c->in, c->task, app.s);
+    uint64_t number = choose_number(holders, task, app.s);
     /* A replica may have its name under a higher number than the first free one. */
-    bool is_replica = mu_pairs_get(&c->task->labels, MU_LABEL_NUMBER) == NULL;
+    bool is_replica = mu_pairs_get(&task->labels, MU_LABEL_NUMBER) == NULL;
     for (uint64_t i = 0; is_replica && i < REPLICAS_MAX; i++) {
-        if (dkr_equal(name_of_instance(c->task, app.s, i).s, name)) {
+        if (dkr_equal(name_of_instance(task, app.s, i).s, name)) {
             number = i;
             break;
         }
     }
     /* This runs for a new container too, because its version may have added a volume. */
-    store_host_name(c, app.s, number);
+    store_host_name(host, task, name, app.s, number);
+    return true;
 }

@@ -1,0 +1,19 @@
+/* A container gets an anonymous volume at each path that its image declares as a VOLUME,
+ * unless it has a mount at exactly that path. Such a volume can hide a part of the task's
+ * own volume, and its data ends with the container. Pure. */
+#ifndef DKR_HIDDEN_DATA_H
+#define DKR_HIDDEN_DATA_H
+
+#include <muster/task.h>
+
+#define DKR_HIDDEN_DATA_WARNING "a VOLUME of the image hides a part of the task's volume"
+
+/* Append a warning for each such path in `declared`. `targets` has the paths of all
+ * mounts, and `keepers` those at which written data outlives the container. Neither list
+ * has trailing slashes. */
+void dkr_hidden_data_find(const struct mu_strings *targets,
+                          const struct mu_strings *keepers,
+                          const struct mu_strings *declared,
+                          struct mu_strings *out);
+
+#endif

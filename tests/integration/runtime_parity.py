@@ -1,0 +1,127 @@
+"""A task of the type DOCKER sees the same, and may do no more, in a native container than under a real engine."""
+import contextlib
+import difflib
+import functools
+import json
+import pathlib
+import re
+
+from both_kit import Both, output
+from both_table import IMAGES, layers
+from cluster import Failed, check, main, wait
+from docker_and_native import prepare_host, run_beside, script
+from parity_table import ONLY_NATIVE, TASKS
+from registry import entry
+from seccomp_filters import allowed_calls
+
+
+def rows_of(text):
+    return dict(re.findall(r"^row ([^:\n]*): ?(.*?)\r?$", text, re.M))
+
+
+def first_process(task):
+    """The oldest process that has the task's id in its environment."""
+    mark, found = f"MESOS_TASK_ID={task['id']}\0".encode(), []
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            found += [int(process.name)] if mark in (process / "environ").read_bytes() else []
+    return min(found)
+
+
+def observe(containerizer):
+    """Run all tasks on one runtime. Returns {(task, place, row): answer}, and the allowed system calls of some tasks."""
+    found = {}
+    chosen = {name: task for name, task in TASKS.items() if containerizer == "native" or name not in ONLY_NATIVE}
+    with Both(containerizer) as c:
+        host = prepare_host(c)
+        for name in sorted({task[0] for task in TASKS.values()}):
+            c.add_image(name, layers(), **IMAGES[name])
+        for name, (image, parameters, fields, rows) in chosen.items():
+            app = json.loads(json.dumps(fields).replace("$HOST", str(host)))
+            container = {**app.pop("container", {}), "docker": {"image": image, "parameters": parameters}}
+            c.create(name, "DOCKER", image, container, env={"ROWS": script(with_answers(rows))}, **app)
+        tasks = {name: c.started(f"{name}-docker", "ready") for name in chosen}
+        calls = {name: allowed_calls(first_process(tasks[name])) for name in ("plain", "admin")}
+        if containerizer == "native":  # the next agent must confine further programs in the same way
+            c.processes[1].kill()
+            c.processes[1].start()
+        for name, task in tasks.items():
+            rows = with_answers(TASKS[name][3])
+            beside = wait(lambda: rows_of(run_beside(c, f"{name}-docker", rows)), f"a program runs in {name}")
+            found |= {(name, "exec", row): answer for row, answer in beside.items()}
+            c.stop(f"{name}-docker")
+        for name, task in tasks.items():
+            c.wait_ended(task)
+            found |= {(name, "command", row): answer for row, answer in rows_of(output(task)).items()}
+    return found, calls
+
+
+def with_answers(rows):
+    return [(*row, None)[:3] for row in rows]
+
+
+@functools.cache
+def both():
+    return observe("docker"), observe("native")
+
+
+def difference(docker, native):
+    return " ".join(word for word in difflib.ndiff(docker.split(), native.split()) if word[0] in "-+") + " (-: Docker, +: native)"
+
+
+def a_program_sees_the_same():
+    (docker, _), (native, _) = both()
+    wrong = [f"{key}: {difference(docker.get(key, ''), native.get(key, ''))}" for key in sorted({*docker, *native})
+             if docker.get(key) != native.get(key) and key[0] not in ONLY_NATIVE]
+    for name, (*_, rows) in TASKS.items():
+        for row, _, wanted in with_answers(rows):
+            for place in ("command", "exec"):
+                answer = native.get((name, place, row))
+                if answer is None or wanted not in (None, answer):
+                    wrong.append(f"{name, place, row}: {answer!r}, and not {wanted!r}")
+    check(not wrong, "\n" + "\n".join(wrong))
+
+
+def the_same_system_calls_are_allowed():
+    (_, docker), (_, native) = both()
+    for name, allowed in docker.items():
+        check(allowed == native[name], f"the filters of {name} differ", sorted(allowed ^ native[name])[:20])
+    check(set() < docker["plain"] < docker["admin"], "a filter was read, and a capability widens it")
+
+
+def refusal(c, name, image, **container):
+    c.create(name, "DOCKER", image, container)
+    try:
+        return "it started: " + output(c.started(f"{name}-docker", "ready"))
+    except Failed as error:
+        return str(error)
+
+
+def an_image_cannot_reach_the_host():
+    with Both("native") as c:
+        outside = c.dir / "outside"
+        outside.mkdir()
+        (outside / "kept").write_text("kept")
+        base = layers()
+        c.add_image("proc", [*base, [entry("proc", link="/")]], Cmd=["probe"])
+        c.add_image("masks", [*base, [entry("target", link="/proc/sys")]], Cmd=["probe"], Volumes={"/target": {}})
+        check("not a directory" in refusal(c, "proc", "proc"), "a link at /proc is refused")
+        check("/target" in refusal(c, "masks", "masks"), "a mount in /proc is refused")
+        for number in (3, 4, 5, 6, 7, 8):
+            c.add_image(f"fd{number}", base, Cmd=["sh", "-c", "pwd; ls ../..; echo ready"], WorkingDir=f"/proc/self/fd/{number}")
+            check("it started" not in refusal(c, f"fd{number}", f"fd{number}"), "no descriptor is a working directory", number)
+        # Links lead to the image's own files, also where a volume is seeded.
+        c.add_image("links", [*base, [entry("data", link=str(outside)), entry("etc/hosts", link=str(outside / "kept")), entry(str(outside)[1:]),
+                                      entry(f"{outside}/out"[1:], link=str(outside / "kept"))]],
+                    Cmd=["sh", "-c", "ls -l /data/ | grep -c -- '->'; echo x >/data/new; echo y >/etc/hosts; echo ready; exec sleep 600"], Volumes={"/data": {}})
+        c.create("links", "DOCKER", "links", {"docker": {"image": "links", "parameters": [{"key": "init", "value": "true"}]}})
+        task = c.started("links-docker", "ready")
+        check(output(task).startswith("1\n"), "the link is copied as a link", output(task))
+        check([(p.name, p.read_text()) for p in outside.iterdir()] == [("kept", "kept")], "the host's directory is untouched")
+        # The first process is muster-container. The container can open that file, but it is a sealed copy.
+        init = pathlib.Path(f"/proc/{first_process(task)}/status").read_text().split("PPid:")[1].split()[0]
+        check(str(pathlib.Path(f"/proc/{init}/exe").readlink()).startswith("/memfd:"), "the container sees no file of the host")
+
+
+if __name__ == "__main__":
+    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host)
