@@ -44,7 +44,7 @@ static int mount_layers(const int *fds, const struct nat_overlay *o)
             (size_t)snprintf(options + len, sizeof(options) - len, "%c/proc/self/fd/%d",
                              i + 1 == o->layer_count ? '=' : ':', fds[i]);
     }
-    snprintf(options + len, sizeof(options) - len, ",volatile");
+    (void)snprintf(options + len, sizeof(options) - len, ",volatile"); /* fits */
     if (mount("overlay", "root", "overlay", o->flags, options) == 0) {
         return 0;
     }

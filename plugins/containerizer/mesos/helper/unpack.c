@@ -15,7 +15,7 @@ static int complain(const char *what, int err)
         errno = err;
         perror(what);
     } else {
-        fprintf(stderr, "%s\n", what);
+        (void)fprintf(stderr, "%s\n", what);
     }
     return 1;
 }

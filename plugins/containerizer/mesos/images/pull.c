@@ -406,6 +406,7 @@ static bool try_next_form(struct nat_pull *p, const char *error)
     } moves[] = {
         {DOCKER_ONE, DOCKER_NAMED, "expected 1 item"},
         {DOCKER_ONE, OCI_ONE, "manifest.json: file does not exist"},
+        {DOCKER_ONE, OCI_ONE, "manifest.json\": file does not exist"}, /* skopeo 1.18 */
         {OCI_ONE, OCI_NAMED, "more than one image"},
     };
     for (size_t i = 0; i < PLUG_COUNT_OF(moves); i++) {
