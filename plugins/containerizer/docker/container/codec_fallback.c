@@ -3,31 +3,14 @@
 
 #include <jansson.h>
 
-#include "apps/project_secrets.h"
-#include "containers/images/pins.h"
-#include "kit/texts.h"
+#include "containers/images/fallback.h"
 
-/* The name includes the project. NULL: the task has no such credentials. */
-static const char *registry_secret_of(const struct mu_task_info *task)
-{
-    for (size_t i = 0; i < task->files.count; i++) {
-        const struct mu_task_file *file = &task->files.v[i];
-        if (file->kind == MU_FILE_PULL_CONFIG && plug_is_registry_secret(file->source)) {
-            return file->source;
-        }
-    }
-    return NULL;
-}
-
-/* A pull by digest does not give the engine the tag. */
-static const char *find_image_of_service(const struct dkr_container *c,
-                                         const char *secret)
+static const char *find_image_of_service(const struct dkr_container *c)
 {
     for (const struct dkr_container *other = c->in->containers; other != NULL;
          other = other->next) {
         if (other->image != NULL && other->machine.state == DKR_RUNNING &&
-            plug_image_is_pin_of(other->image, c->image) &&
-            plug_same_text(registry_secret_of(other->task), secret)) {
+            plug_image_stands_in(other->task, c->task)) {
             return other->image;
         }
     }
@@ -36,12 +19,10 @@ static const char *find_image_of_service(const struct dkr_container *c,
 
 bool dkr_fallback_choose(struct dkr_container *c)
 {
-    const char *secret = registry_secret_of(c->task);
-    if (secret == NULL) {
+    if (plug_registry_secret_of(c->task) == NULL) {
         return false;
     }
-    /* The host's tag may be older than the image that the service runs. */
-    const char *image = c->has_fallback_image ? NULL : find_image_of_service(c, secret);
+    const char *image = c->has_fallback_image ? NULL : find_image_of_service(c);
     if (image != NULL) {
         mu_text_set(&c->image, image);
         c->has_fallback_image = true;

@@ -1,6 +1,4 @@
-/* Keeps the expired registry credentials of a project from blocking an image that this
- * host already has. Only jobs need this, because a service names its image by digest, and
- * so pulls only what is missing. Loop thread. */
+/* Applies the rule of containers/images/fallback.h. Loop thread. */
 #ifndef DKR_CONTAINER_CODEC_FALLBACK_H
 #define DKR_CONTAINER_CODEC_FALLBACK_H
 

@@ -18,7 +18,9 @@
 
 #include "codec_image.h"
 #include "collector.h"
+#include "container/container.h"
 #include "containers/images/credentials.h"
+#include "containers/images/fallback.h"
 #include "containers/images/pins.h"
 #include "instance.h"
 #include "kit/alloc.h"
@@ -228,6 +230,27 @@ static void begin_use(struct nat_image_wait *w, const char *digest)
 
 /* ---- pull ---- */
 
+/* The pull has failed. Returns the image that containers/images/fallback.h allows
+ * instead, or NULL. */
+static const struct nat_stock_image *find_fallback(const struct nat_image_wait *w)
+{
+    const struct nat_stock *stock = &w->s->store.stock;
+    const struct nat_container *c = nat_container_find(w->s->n, w->container.s);
+    if (c == NULL || c->task->container.type != MU_CONTAINER_DOCKER ||
+        plug_registry_secret_of(c->task) == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < stock->use_count; i++) {
+        const struct nat_container *other =
+            nat_container_find(w->s->n, stock->uses[i].container.s);
+        if (other != NULL && other->task != NULL &&
+            plug_image_stands_in(other->task, c->task)) {
+            return nat_stock_get(stock, stock->uses[i].digest);
+        }
+    }
+    return nat_stock_find(stock, w->name.full);
+}
+
 static void shared_free(struct shared_pull *p)
 {
     PLUG_UNLINK(&p->s->pulls, p);
@@ -257,7 +280,14 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
         struct nat_image_wait *w = waits;
         waits = w->next;
         w->next = NULL;
-        if (status == 0 && w->only_resolves) {
+        const struct nat_stock_image *fallback =
+            status == MU_E_IMAGE && !w->only_resolves ? find_fallback(w) : NULL;
+        if (fallback != NULL) {
+            host->log(host, MU_WARN,
+                      "a pull has failed, so the task tries the host's copy of the image",
+                      "container=%s image=%s", w->container.s, w->name.full);
+            begin_use(w, fallback->digest);
+        } else if (status == 0 && w->only_resolves) {
             resolve_later(w, digest, "");
         } else if (status == 0) {
             begin_use(w, digest);
