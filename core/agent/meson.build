@@ -47,6 +47,7 @@ runtime_sources += files(
     'driver/mounts/plan.c',
     'driver/mounts/stranded.c',
     'driver/recovery.c',
+    'driver/runtimes.c',
     'driver/sandbox.c',
     'driver/secrets.c',
 )

@@ -264,6 +264,24 @@ static void select_apis(struct check *c, struct options_selection *out)
     }
 }
 
+/* The rest of the process knows only the plugin's own name. So the journal stays valid if
+ * the operator changes the spelling. */
+static void select_containerizers(struct check *c, struct options_selection *out)
+{
+    const char *name = plugin_defaults.native, *alias = plugin_defaults.native_alias;
+    out->containerizer_count = select_list(c, "containerizers", out->containerizers);
+    for (size_t i = 0; i < out->containerizer_count; i++) {
+        if (strcmp(out->containerizers[i], alias) == 0) {
+            out->containerizers[i] = name;
+            out->is_native_equal = true;
+        }
+    }
+    if (out->is_native_equal && is_listed(c->flags, "containerizers", name)) {
+        complain(c, "--containerizers: '%s' and '%s' are the same plugin; keep one",
+                 alias, name);
+    }
+}
+
 int options_select(uint32_t command,
                    const struct mu_flags *flags,
                    struct options_selection *out,
@@ -297,7 +315,7 @@ int options_select(uint32_t command,
                      "--frameworks, or remove marathon from --api");
     }
     if (is_agent(command)) {
-        out->containerizer_count = select_list(&c, "containerizers", out->containerizers);
+        select_containerizers(&c, out);
     }
     select_apis(&c, out);
     return c.failed ? MU_E_INVALID : 0;

@@ -44,7 +44,8 @@ struct options_selection {
     const char *frameworks[OPTIONS_PLUGINS_MAX];
     size_t framework_count;
     const char *containerizers[OPTIONS_PLUGINS_MAX];
-    size_t containerizer_count;                /* 0: no agent in this process */
+    size_t containerizer_count; /* 0: no agent in this process */
+    bool is_native_equal;       /* --containerizers has the alias; see MU_RUNTIME_EQUAL */
     const char *apis[OPTIONS_PLUGINS_MAX + 1]; /* those of --api, and of --mesos_v1 */
     size_t api_count;
     const char *plugin_dir; /* NULL: only the default directories */

@@ -57,7 +57,8 @@ static const struct option option_table[] = {
     {AGENTS,
      .flag = {"containerizers", MU_FLAG_LIST, 0, MUSTER_CONTAINERIZERS, "NAME,...",
               "Containerizer plugins, in the order in which they are tried for a "
-              "container."}},
+              "container. 'native' selects the plugin 'mesos', and gives the host tasks "
+              "of the type DOCKER even if other hosts have Docker."}},
     {OPTIONS_SCHEDULER,
      .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_SCHEDULER_FRAMEWORKS,
               "NAME,...", "Framework plugins: the schedulers that run in this process."}},

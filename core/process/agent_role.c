@@ -9,6 +9,7 @@
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/disk/local_volumes.h"
 #include "agent/driver/host_resources.h"
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/parse.h"
 #include "domain/attributes.h"
@@ -92,6 +93,13 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     mu_text_set(&a->hostname, o->hostname);
     mu_text_set(&a->ip, o->advertise_ip);
     mu_text_set(&a->version, version_with_build());
+    const char *const *names = NULL;
+    size_t count = mu_flags_list(o->flags, "containerizers", &names);
+    MU_AUTO_BUF(joined, 4096);
+    for (size_t i = 0; i < count; i++) {
+        (void)mu_buf_printf(&joined, "%s%s", i > 0 ? "," : "", names[i]);
+    }
+    mu_text_set(&a->containerizers, mu_buf_str(&joined));
     /* --advertise_port is the port of the master if this process runs a master, as in
      * `muster local`. */
     bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;
@@ -206,6 +214,20 @@ static struct agent_config machine_config(const struct roles *r,
     };
 }
 
+static struct agent_containerizer containerizer_at(const struct runtime *rt, size_t i)
+{
+    const struct mu_plugin *p = rt->containerizers[i]->plugin;
+    return (struct agent_containerizer){
+        .name = p->name,
+        .ops = p->ops,
+        .instance = rt->containerizers[i]->instance,
+        .traits =
+            (declared_trait(p, MU_TRAIT_ONE_TYPE) ? MU_TRAIT_ONE_TYPE : 0u) |
+            (declared_trait(p, MU_TRAIT_DOCKER_FALLBACK) ? MU_TRAIT_DOCKER_FALLBACK : 0u),
+        .is_equal = rt->options->plugins.is_native_equal,
+    };
+}
+
 int agent_role_create(struct roles *r, struct mu_error *err)
 {
     int rc = agent_info_fill(r, err);
@@ -233,11 +255,7 @@ int agent_role_create(struct roles *r, struct mu_error *err)
     struct agent_containerizer list[OPTIONS_PLUGINS_MAX];
     size_t count = rt->options->plugins.containerizer_count;
     for (size_t i = 0; i < count; i++) {
-        list[i] = (struct agent_containerizer){
-            .name = rt->containerizers[i]->plugin->name,
-            .ops = rt->containerizers[i]->plugin->ops,
-            .instance = rt->containerizers[i]->instance,
-        };
+        list[i] = containerizer_at(rt, i);
     }
     struct transports transports = {0};
     find_transports(r, &transports);

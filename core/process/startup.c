@@ -131,6 +131,21 @@ static int add_plugin(struct startup *s, const struct mu_plugin *p, struct mu_er
     return status;
 }
 
+static void put_installed(struct startup *s, uint32_t kind)
+{
+    struct mu_strings names = {0};
+    loader_list(s->loader, kind, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        (void)mu_buf_printf(&s->errors, "%s%s", i == 0 ? ". Installed: " : ", ",
+                            names.v[i]);
+        if (kind == MU_KIND_CONTAINERIZER &&
+            strcmp(names.v[i], plugin_defaults.native) == 0) {
+            (void)mu_buf_printf(&s->errors, ", %s", plugin_defaults.native_alias);
+        }
+    }
+    mu_strings_release(&names);
+}
+
 /* Load a plugin and add its flags. Does nothing if the plugin is already chosen, for
  * example when --registry and --app_registry name the same plugin. On an error, appends a
  * line to s->errors. */
@@ -152,7 +167,11 @@ static int choose(struct startup *s, uint32_t kind, const char *name)
         status = add_plugin(s, plugin, &err);
     }
     if (status < 0) {
-        (void)mu_buf_printf(&s->errors, "%s\n", err.text);
+        (void)mu_buf_puts(&s->errors, err.text);
+        if (status == MU_E_NOT_FOUND) {
+            put_installed(s, kind);
+        }
+        (void)mu_buf_putc(&s->errors, '\n');
     }
     return status;
 }

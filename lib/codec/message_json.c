@@ -76,6 +76,8 @@ void agent_info_encode(struct mu_jw *w, const struct mu_agent_info *a)
     mu_jw_opt_text(w, "version", a->version);
     mu_jw_opt_uint(w, "port", a->port);
     mu_jw_opt_uint(w, "can", a->abilities);
+    mu_jw_opt_uint(w, "runtimes", a->runtimes);
+    mu_jw_opt_text(w, "containerizers", a->containerizers);
     mu_jw_key(w, "res");
     mu_resources_encode(w, &a->resources);
     if (a->attributes.count > 0) {
@@ -93,9 +95,11 @@ void agent_info_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_agent_i
     out->ip = mu_jr_strdup(r, o, "ip");
     out->version = mu_jr_strdup(r, o, "version");
     out->port = (uint32_t)mu_jr_uint(r, o, "port", UINT16_MAX);
+    out->containerizers = mu_jr_strdup(r, o, "containerizers");
     /* An old agent (built from commit 9420823) does not send this member, so its
      * abilities are 0. */
     out->abilities = (uint32_t)mu_jr_uint(r, o, "can", UINT32_MAX);
+    out->runtimes = (uint32_t)mu_jr_uint(r, o, "runtimes", UINT32_MAX);
     mu_resources_decode(r, o, "res", &out->resources);
     mu_pairs_decode(r, o, "attrs", &out->attributes);
 }
@@ -135,6 +139,7 @@ static void offer_encode(struct mu_jw *w, const struct mu_offer *o)
     mu_jw_opt_text(w, "version", o->version);
     mu_jw_opt_uint(w, "port", o->port);
     mu_jw_opt_uint(w, "can", o->abilities);
+    mu_jw_opt_uint(w, "runtimes", o->runtimes);
     mu_jw_key(w, "res");
     mu_resources_encode(w, &o->resources);
     if (o->attributes.count > 0) {
@@ -158,6 +163,7 @@ static void offer_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_offer
     out->version = mu_jr_strdup(r, o, "version");
     out->port = (uint32_t)mu_jr_uint(r, o, "port", UINT16_MAX);
     out->abilities = (uint32_t)mu_jr_uint(r, o, "can", UINT32_MAX);
+    out->runtimes = (uint32_t)mu_jr_uint(r, o, "runtimes", UINT32_MAX);
     mu_resources_decode(r, o, "res", &out->resources);
     mu_pairs_decode(r, o, "attrs", &out->attributes);
     out->role = mu_jr_strdup(r, o, "role");

@@ -51,6 +51,7 @@ void mu_agent_info_release(struct mu_agent_info *a)
     free(a->hostname);
     free(a->ip);
     free(a->version);
+    free(a->containerizers);
     mu_resources_release(&a->resources);
     mu_pairs_release(&a->attributes);
     *a = (struct mu_agent_info){0};
@@ -65,6 +66,8 @@ void mu_agent_info_copy(struct mu_agent_info *dst, const struct mu_agent_info *s
         .version = mu_xstrdup(src->version),
         .port = src->port,
         .abilities = src->abilities,
+        .runtimes = src->runtimes,
+        .containerizers = mu_xstrdup(src->containerizers),
     };
     mu_resources_copy(&dst->resources, &src->resources);
     mu_pairs_copy(&dst->attributes, &src->attributes);
@@ -93,6 +96,7 @@ void mu_offer_copy(struct mu_offer *dst, const struct mu_offer *src)
         .version = mu_xstrdup(src->version),
         .port = src->port,
         .abilities = src->abilities,
+        .runtimes = src->runtimes,
         .role = mu_xstrdup(src->role),
         .unavailable = src->unavailable,
     };

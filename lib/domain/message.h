@@ -318,6 +318,10 @@ struct mu_agent_info {
     char *hostname, *ip, *version;
     uint32_t port;
     uint32_t abilities; /* enum mu_ability; 0: an old agent (commit 9420823) */
+    /* enum mu_runtimes. An agent registers again when they change, and the registry keeps
+     * them. So they are also known of an agent that is away. */
+    uint32_t runtimes;
+    char *containerizers; /* as --containerizers spells them; NULL: an agent before 0.6 */
     struct mu_resources resources;
     struct mu_pairs attributes;
 };
@@ -339,6 +343,7 @@ struct mu_offer {
     char *version; /* of the agent; NULL: not known */
     uint32_t port;
     uint32_t abilities; /* of the agent */
+    uint32_t runtimes;  /* of the agent */
     struct mu_resources resources;
     struct mu_pairs attributes;
     char *role; /* the role that gets the offer; NULL: the only role of the framework */

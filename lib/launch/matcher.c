@@ -20,6 +20,7 @@
 #include "domain/message.h"
 #include "launch/constraints.h"
 #include "launch/ports.h"
+#include "launch/runtime.h"
 
 static const char *const reason_names[MATCH_REASON_COUNT] = {
     [MATCH_ROLE] = "UnfulfilledRole",
@@ -289,27 +290,11 @@ static bool match_abilities(const struct match_request *in, struct match_result 
     return true;
 }
 
-/* Return the bits MU_LACKS_... that keep an agent from starting the app. */
-static uint32_t fatal_lacks(const struct mu_app *app)
+bool match_kind(const struct match_request *in, struct match_result *out)
 {
-    if (app->pod == NULL) {
-        return app->container_type == MU_CONTAINER_DOCKER ? MU_LACKS_DOCKER
-               : app->image != NULL                       ? MU_LACKS_IMAGES
-                                                          : MU_LACKS_COMMANDS;
-    }
-    uint32_t lacks = 0;
-    for (size_t i = 0; i < app->pod->container_count; i++) {
-        lacks |=
-            app->pod->containers[i].image != NULL ? MU_LACKS_IMAGES : MU_LACKS_COMMANDS;
-    }
-    return lacks;
-}
-
-bool match_kind(const struct mu_app *app,
-                uint32_t abilities,
-                const char *host,
-                struct match_result *out)
-{
+    const struct mu_app *app = in->app;
+    const char *host = in->place.host;
+    uint32_t abilities = in->abilities;
     /* An agent from before MU_CAN_FILES gives the containers of a pod a directory of the
      * sandbox in place of a persistent volume, and the data would be lost. This check is
      * here because it also holds for homes that exist. abilities 0: not known yet. */
@@ -345,23 +330,11 @@ bool match_kind(const struct mu_app *app,
             host);
         return false;
     }
-    uint32_t lacks = abilities & fatal_lacks(app);
-    if (lacks == 0) {
-        return true;
+    if (runtime_bars(in, out)) {
+        out->reason = MATCH_CONSTRAINT;
+        return false;
     }
-    out->reason = MATCH_CONSTRAINT;
-    (void)snprintf(
-        out->text, sizeof(out->text),
-        (lacks & MU_LACKS_DOCKER) != 0
-            ? "Docker: the agent on %.60s has no containerizer 'docker', or its Docker "
-              "engine does not respond"
-        : (lacks & MU_LACKS_IMAGES) != 0
-            ? "native images: the agent on %.60s needs the containerizer 'mesos', root, "
-              "skopeo and umoci"
-            : "commands without an image: the agent on %.60s has no containerizer "
-              "'mesos'",
-        host);
-    return false;
+    return true;
 }
 
 static bool has_pushed_image(const struct mu_app *app)
@@ -497,6 +470,31 @@ static bool match_ports(const struct match_request *in,
     return true;
 }
 
+enum match_relevance match_relevance(const struct match_request *in,
+                                     const struct match_result *refusal)
+{
+    struct match_result unused;
+    if (!match_constraints(in, &unused)) {
+        return MATCH_WRONG_HOST;
+    }
+    return refusal->yields || refusal->needs_engine ? MATCH_SECOND_BEST : MATCH_OBSTACLE;
+}
+
+struct match_request match_request_for(const struct mu_app *app,
+                                       const struct mu_offer *agent)
+{
+    return (struct match_request){
+        .app = app,
+        .free = &agent->resources,
+        .place = {agent->hostname != NULL ? agent->hostname : agent->agent_id.s,
+                  &agent->attributes},
+        .abilities = agent->abilities,
+        .version = agent->version,
+        .agent_id = agent->agent_id.s,
+        .runtimes = agent->runtimes,
+    };
+}
+
 void match_offer(const struct match_request *in,
                  struct mu_prng *prng,
                  struct match_result *out)
@@ -511,11 +509,11 @@ void match_offer(const struct match_request *in,
                        in->place.host);
         refuse(out, MATCH_ROLE, text);
     } else {
-        out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
-                       match_abilities(in, out) && match_constraints(in, out) &&
-                       match_borrowing(in, out) && match_pushed(in, out) &&
-                       match_options(in, out) && match_file_layout(in, out) &&
-                       match_network(in, out) && match_scalars(in, &roles, out) &&
+        out->matched = match_kind(in, out) && match_abilities(in, out) &&
+                       match_constraints(in, out) && match_borrowing(in, out) &&
+                       match_pushed(in, out) && match_options(in, out) &&
+                       match_file_layout(in, out) && match_network(in, out) &&
+                       match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -531,8 +529,7 @@ bool match_host(const struct match_request *in)
     struct match_result unused = {0};
     struct mu_strings roles = {0};
     roles_of(in, &roles);
-    bool is_fit = has_role(in->free, &roles) &&
-                  match_kind(in->app, in->abilities, in->place.host, &unused) &&
+    bool is_fit = has_role(in->free, &roles) && match_kind(in, &unused) &&
                   match_abilities(in, &unused);
     mu_strings_release(&roles);
     return is_fit;
@@ -561,8 +558,8 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
                         app->disk_milli + app->executor_disk_milli, app->gpus,
                         needs_secrets_dir(app), has_limits(app), app->pod != NULL,
                         app->externals.count > 0, has_native_network(app));
-    (void)mu_buf_printf(out, " %" PRIx32 " %x", fatal_lacks(app),
-                        linux_info_needs(enforced_linux_info(app)));
+    (void)mu_buf_printf(out, " %x", linux_info_needs(enforced_linux_info(app)));
+    runtime_put_key(app, out);
     (void)mu_buf_puts(out, has_files(app) ? " files" : "");
     (void)mu_buf_puts(out, app->files.count == 0 ? ""
                            : mounts_files(app)   ? " mounts"

@@ -10,6 +10,7 @@
 
 #include <muster/buf.h>
 
+#include "domain/message.h"
 #include "launch/constraints.h"
 #include "launch/network.h"
 #include "launch/ports.h"
@@ -44,14 +45,28 @@ struct match_request {
     /* Only for an app of the private network. */
     const char *agent_id;
     const struct launch_network *network;
+    /* The next members are for runtime.h. */
+    uint32_t runtimes; /* of that agent, enum mu_runtimes */
+    bool is_tied;      /* the task's volumes are on that agent */
+    /* As in struct mu_framework_core. NULL: the other hosts are not known. */
+    int (*query_master)(
+        void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
+    void *query_arg;
 };
+/* Return a request with all that `agent` says about its host, and nothing else. */
+struct match_request match_request_for(const struct mu_app *app,
+                                       const struct mu_offer *agent);
+
 struct match_result {
     bool matched;
     enum match_reason reason; /* if not matched */
     /* If not matched: what the app wants and what the offer has. */
     char text[MATCH_TEXT_MAX];
     uint16_t missed_port; /* if not matched: a fixed port that the offer lacks; 0: none */
-    uint32_t missed_ability;       /* if not matched: enum mu_ability; 0: none */
+    uint32_t missed_ability; /* if not matched: enum mu_ability; 0: none */
+    /* If not matched: a native host cannot honour a setting, or leaves the task to a host
+     * with an engine. */
+    bool needs_engine, yields;
     struct mu_resources resources; /* if matched: what the instance takes */
     struct ports_pick ports;
 };
@@ -61,12 +76,18 @@ void match_offer(const struct match_request *in,
 /* Does the agent have the roles, containerizers and abilities that the app needs? This
  * looks neither at constraints nor at amounts. */
 bool match_host(const struct match_request *in);
-/* Can the containerizers of an agent with these abilities start the app? If not, this
- * sets out->reason and out->text. It is one of the checks of match_offer(). */
-bool match_kind(const struct mu_app *app,
-                uint32_t abilities,
-                const char *host,
-                struct match_result *out);
+/* Can and may the containerizers of the agent start the app? If not, this sets
+ * out->reason and out->text. It is one of the checks of match_offer(). */
+bool match_kind(const struct match_request *in, struct match_result *out);
+/* How much a refusal tells users about why the app waits. Of the refusals of several
+ * hosts, they see one with the highest value. */
+enum match_relevance {
+    MATCH_WRONG_HOST,  /* it does not meet the constraints, which users know */
+    MATCH_SECOND_BEST, /* it is a native host, and the task is for those with an engine */
+    MATCH_OBSTACLE,
+};
+enum match_relevance match_relevance(const struct match_request *in,
+                                     const struct match_result *refusal);
 /* Can the agent put the app's tasks into their network now? Otherwise like match_kind().
  * match_host() leaves this out, because the answer may change at any time. */
 bool match_network(const struct match_request *in, struct match_result *out);

@@ -6,6 +6,7 @@
  *   MU_CAP_MUSTER or MU_CAP_MOVES (enum mu_framework_capability).
  * - Subscribed.muster_abilities: the abilities of the master, from enum mu_ability. A
  * master drops the members of a task that it does not know.
+ * - Offer.muster_runtimes: how the agent runs tasks, from enum mu_runtimes.
  * - Offer.muster_abilities: what the agent can do, from enum mu_ability. The framework
  *   sends TaskInfo.muster only to agents whose offers have this member.
  * - TaskInfo.muster: the checks and the external volumes of the task, and the variables

@@ -93,6 +93,7 @@ mesos_offer_read(const Mesos__V1__Offer *m, struct mu_offer *out, struct mu_erro
                                                 MU_CAN_LINUX_INFO | MU_CAN_EXECUTE;
     /* The operations of Mesos' API cannot ask an agent to keep or to restore data. */
     o.abilities &= ~(uint32_t)(MU_CAN_KEEP | MU_CAN_RESTORE);
+    o.runtimes = m->has_muster_runtimes ? m->muster_runtimes : 0;
     o.unavailable = read_unavailability(m->unavailability);
     read_resources(m, &o.resources);
     mesos_attributes_read(m->attributes, m->n_attributes, &o.attributes);

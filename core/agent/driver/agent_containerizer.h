@@ -17,6 +17,9 @@ agent_containerizer_choose(const struct agent_containerizer *list,
     (void)mu_fail(err, MU_E_UNSUPPORTED,
                   "none of the agent's containerizers runs this kind of container");
     for (size_t i = 0; i < count; i++) {
+        if (list[i].skips_docker && spec->task->container.type == MU_CONTAINER_DOCKER) {
+            continue;
+        }
         int can = list[i].ops->can_run(list[i].instance, spec, err);
         /* A plugin from before ABI 0.10 could run such a task in the open. */
         if (can > 0 && !MU_HAS(struct mu_containerizer_ops, list[i].ops, resolve) &&
@@ -36,22 +39,6 @@ agent_containerizer_choose(const struct agent_containerizer *list,
         }
     }
     return NULL;
-}
-
-/* Return the bits MU_LACKS_... for the kinds of tasks that no containerizer can start. */
-static inline uint32_t agent_containerizers_lack(const struct agent_containerizer *list,
-                                                 size_t count)
-{
-    uint32_t kinds = 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct mu_containerizer_ops *ops = list[i].ops;
-        bool tells =
-            MU_HAS(struct mu_containerizer_ops, ops, kinds) && ops->kinds != NULL;
-        kinds |= tells ? ops->kinds(list[i].instance) : UINT32_MAX;
-    }
-    return ((kinds & MU_RUNS_COMMANDS) == 0 ? MU_LACKS_COMMANDS : 0u) |
-           ((kinds & MU_RUNS_IMAGES) == 0 ? MU_LACKS_IMAGES : 0u) |
-           ((kinds & MU_RUNS_DOCKER) == 0 ? MU_LACKS_DOCKER : 0u);
 }
 
 #endif

@@ -28,6 +28,7 @@
 #include "agent/driver/exec_calls.h"
 #include "agent/driver/launches.h"
 #include "agent/driver/recovery.h"
+#include "agent/driver/runtimes.h"
 #include "agent/driver/sandbox.h"
 #include "agent/driver/secrets.h"
 #include "apps/local_volume.h"
@@ -115,7 +116,10 @@ static void step(struct agent_driver *r, struct agent_event *ev)
     }
     r->stepping = true;
     ev->now = (struct mu_now){r->host->now_ms(r->host), r->host->wall_ms(r->host)};
-    ev->lacks = agent_containerizers_lack(r->containerizers, r->cfg.containerizer_count);
+    struct runtimes_report report =
+        runtimes_report(r->containerizers, r->cfg.containerizer_count);
+    ev->lacks = report.lacks;
+    ev->runtimes = report.runtimes;
     struct agent_effects fx = {0};
     agent_step(r->machine, ev, &fx);
     for (size_t i = 0; i < fx.count; i++) {
@@ -962,6 +966,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .event = on_event,
         .arg = r,
     });
+    runtimes_assign(r->containerizers, cfg->containerizer_count, cfg->machine->work_dir);
     for (size_t i = 0; i < cfg->containerizer_count; i++) {
         r->containerizers[i].ops->listen(r->containerizers[i].instance,
                                          &containerizer_events, r);

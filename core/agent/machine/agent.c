@@ -265,7 +265,9 @@ static void settle(struct agent *a)
     agent_disk_settle(a, a->is_removing);
     bool must_tell_totals = reservations_settle(a);
     bool must_tell_lacks = agent_offers_tell_lacks(a);
-    if (agent_offers_settle(a) || must_tell_totals || must_tell_lacks) {
+    bool must_tell_runtimes = agent_offers_tell_runtimes(a);
+    if (agent_offers_settle(a) || must_tell_totals || must_tell_lacks ||
+        must_tell_runtimes) {
         agent_reconnect(a);
     }
     agent_retirement_settle(a);
@@ -278,6 +280,7 @@ begin_step(struct agent *a, const struct agent_event *ev, struct agent_effects *
     a->now = ev->now;
     a->out = out;
     agent_offers_set_lacks(a, ev->lacks);
+    agent_offers_set_runtimes(a, ev->runtimes);
     if (a->start_wall_ms == 0) { /* agent_create() does not know the time */
         a->start_wall_ms = ev->now.wall_ms;
     }

@@ -191,7 +191,8 @@ enum agent_event_type {
 struct agent_event {
     uint32_t type;
     struct mu_now now;
-    uint32_t lacks; /* in every event: the bits MU_LACKS_... of enum mu_ability */
+    uint32_t lacks;    /* in every event: the bits MU_LACKS_... of enum mu_ability */
+    uint32_t runtimes; /* in every event: enum mu_runtimes */
     uint64_t token, link;
     int status;
     const char *text, *why;

@@ -61,3 +61,18 @@ bool agent_offers_tell_lacks(struct agent *a)
      * in another process would go on to refuse these offers. */
     return has_gained && (a->master.abilities & MU_CAN_FOLLOW) == 0;
 }
+
+void agent_offers_set_runtimes(struct agent *a, uint32_t runtimes)
+{
+    /* Without a link, the next registration has them anyway. */
+    a->has_new_runtimes =
+        a->master.id != 0 && (a->has_new_runtimes || a->info.runtimes != runtimes);
+    a->info.runtimes = runtimes;
+}
+
+bool agent_offers_tell_runtimes(struct agent *a)
+{
+    bool must = a->has_new_runtimes && a->master.is_registered;
+    a->has_new_runtimes = a->has_new_runtimes && !must;
+    return must;
+}

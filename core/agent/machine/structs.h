@@ -384,6 +384,7 @@ struct agent {
     uint64_t withdraw_at_ms; /* when is_withdrawn changes; MU_NEVER_MS: not planned */
     uint32_t lacks;          /* the bits MU_LACKS_... that are in info.abilities */
     uint32_t changed_lacks;  /* those that the master may not know */
+    bool has_new_runtimes;   /* the last registration had others than info.runtimes */
 
     struct drain drain;
     struct shutdown shutdown;

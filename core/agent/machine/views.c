@@ -54,6 +54,8 @@ static int agent_row(const struct agent *a, mu_row_cb cb, void *arg)
         .offered_detailed = &offered,
         .configured = resources_configured(&a->info.resources, &base),
         .routes_traffic = (a->info.abilities & MU_ROUTES_TRAFFIC) != 0,
+        .runtimes = a->info.runtimes,
+        .containerizers = a->info.containerizers,
         .capabilities = names.v,
         .capability_count = agent_capabilities(a->info.abilities, &names),
         .attributes = &a->info.attributes,

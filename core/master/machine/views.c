@@ -25,6 +25,7 @@
 #include "master/machine/tasks/descriptions.h"
 #include "master/machine/tasks/watchers.h"
 #include "views/clone_view.h"
+#include "views/runtimes.h"
 
 /* ---- what a drain waits for ---- */
 
@@ -175,7 +176,8 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
 /* A host without an engine is no problem, unless it has tasks in Docker. */
 static const char *engine_trouble(const struct master_agent *a)
 {
-    if ((a->info.abilities & MU_LACKS_DOCKER) == 0) {
+    if ((a->info.abilities & MU_LACKS_DOCKER) == 0 ||
+        !plug_has_engine(a->info.runtimes)) {
         return NULL;
     }
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
@@ -293,12 +295,31 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .silence = is_silent ? a->silence.kind : MU_SILENCE_NONE,
         .seems_dead = is_silent && a->silence.seems_dead,
         .silent_since_ms = is_silent ? a->silence.heard_ms : 0,
+        .runtimes = a->info.runtimes,
+        .containerizers = a->info.containerizers,
         .capabilities = names.v,
         .capability_count = agent_capabilities(a->info.abilities, &names),
     };
     s->cb(s->arg, &row);
     mu_resources_release(&used);
     mu_resources_release(&offered);
+    return 1;
+}
+
+static int engine_host_row(const struct sink *s, struct master_agent *a)
+{
+    if (a->state == AGENT_GONE || !plug_has_engine(a->info.runtimes)) {
+        return 0;
+    }
+    const struct plug_engine_host_row row = {
+        .hostname = a->info.hostname,
+        .attributes = &a->info.attributes,
+        .resources = &a->info.resources,
+        .abilities = a->info.abilities,
+        .runtimes = a->info.runtimes,
+        .is_connected = a->state == AGENT_ACTIVE,
+    };
+    s->cb(s->arg, &row);
     return 1;
 }
 
@@ -525,6 +546,8 @@ int master_query(
     case MU_Q_AGENTS:
     case MU_Q_UNREACHABLE_AGENTS:
         return leading ? each_agent(&s, key, agent_row) : 0;
+    case PLUG_Q_ENGINE_HOSTS:
+        return leading ? each_agent(&s, key, engine_host_row) : MU_E_UNAVAILABLE;
     case PLUG_Q_CLONES:
         return leading ? each_agent(&s, key, clone_row) : 0;
     case MU_Q_FRAMEWORKS:

@@ -79,6 +79,8 @@ Mesos__V1__Offer *mesos_offer_create(const struct mu_offer *o, uint32_t capabili
     if ((capabilities & MU_CAP_MUSTER) != 0) {
         m->has_muster_abilities = 1;
         m->muster_abilities = o->abilities;
+        m->has_muster_runtimes = o->runtimes != 0;
+        m->muster_runtimes = o->runtimes;
     }
     m->n_executor_ids = o->executors.count;
     m->executor_ids = mu_xcalloc(o->executors.count, sizeof(*m->executor_ids));

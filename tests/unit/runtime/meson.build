@@ -2,7 +2,7 @@
 if dep_cmocka.found()
     extension_of = {'attacher': 'volume_program', 'sandbox': 'fetcher', 'usage': 'usage'}
     foreach name : ['timers', 'inbox', 'log', 'host_services', 'flags', 'options', 'leader_watch', 'permit_server', 'link_client', 'link_http', 'link_queue', 'scheduler_link', 'sandbox', 'cleaner', 'mounts', 'attacher',
-        'clock_watch', 'turns', 'huge_pages', 'detector', 'registry_store', 'backup', 'secrets', 'settings', 'workers', 'default_dir', 'exec_calls', 'roster', 'channel_table', 'usage', 'task_defaults', 'framework_request', 'event_stream', 'volume_directories', 'keeper', 'nested', 'chunks']
+        'clock_watch', 'turns', 'huge_pages', 'detector', 'registry_store', 'backup', 'secrets', 'settings', 'workers', 'default_dir', 'exec_calls', 'runtimes', 'roster', 'channel_table', 'usage', 'task_defaults', 'framework_request', 'event_stream', 'volume_directories', 'keeper', 'nested', 'chunks']
         is_of_mesos = name in ['scheduler_link', 'framework_request', 'event_stream', 'nested', 'chunks']
         program = executable('test_' + name, 'test_' + name + '.c', dependencies: [is_of_mesos ? test_v1_dep : test_dep, dep_llhttp],
             link_with: name in extension_of ? plugin_parts['extension_' + extension_of[name]] : [], include_directories: '../../../plugins',

@@ -193,7 +193,7 @@ static void begin(struct fixture *f, size_t running, size_t silent)
         (void)snprintf(f->infos[i]->id.s, sizeof(f->infos[i]->id.s), "t%zu", i);
         (void)snprintf(f->ids[i].s, sizeof(f->ids[i].s), "c%zu", i);
     }
-    fake = (struct agent_containerizer){"fake", &fake_ops, f};
+    fake = (struct agent_containerizer){.name = "fake", .ops = &fake_ops, .instance = f};
     agent = (struct mu_agent_services){
         .impl = f, .containerizers = &fake, .containerizer_count = 1, .query = list};
     f->sampler = usage_sampler_create(f->th->host, INTERVAL_MS);

@@ -1,4 +1,4 @@
-foreach name : ['planner', 'placement', 'task_info']
+foreach name : ['planner', 'placement', 'runtimes', 'task_info']
     exe = executable('test_scheduler_' + name, 'test_' + name + '.c',
         include_directories: test_inc, c_args: test_args, dependencies: dep_cmocka,
         link_with: [mu_scheduler, mu_base])

@@ -450,7 +450,11 @@ static void plan_once(enum twist twist, const char *others, char *instances)
     struct balance_host hosts[3] = {0};
     struct balance_instance all[8];
     struct balance *b = MU_NEW(struct balance);
-    *b = (struct balance){"*", NULL, hosts, 3, all, strlen(instances), {0}, 0, false};
+    *b = (struct balance){.role = "*",
+                          .hosts = hosts,
+                          .host_count = 3,
+                          .instances = all,
+                          .instance_count = strlen(instances)};
     struct mu_app *a = twisted_app(twist, b->instance_count);
     for (size_t i = 0; i < 3; i++) {
         int used = others[i] - '0';

@@ -7,6 +7,9 @@
 #include "launch/constraints.h"
 #include "launch/matcher.h"
 
+#define ON_N1(def, can)                                                                  \
+    (&(struct match_request){.app = (def), .place = {"n1", NULL}, .abilities = (can)})
+
 #define RACKS 8
 
 /* Each letter of `placed` stands for an instance on the rack of that name. Return true if
@@ -488,8 +491,8 @@ static void files_and_stored_secrets_need_an_agent_that_provides_them(void **sta
         "stored secrets: the agent on n1 lacks the plugin 'secrets' (version 0.1.0)");
     (void)mu_files_add(&a->files, MU_FILE_SECRET, "key", "not/stored");
     assert_non_null(mu_app_add_disk(a));
-    assert_false(match_kind(a, MU_ABILITIES, "n1", &r));
-    assert_true(match_kind(a, MU_ABILITIES | MU_GETS_SECRETS, "n1", &r));
+    assert_false(match_kind(ON_N1(a, MU_ABILITIES), &r));
+    assert_true(match_kind(ON_N1(a, MU_ABILITIES | MU_GETS_SECRETS), &r));
     mu_app_unref(a);
 }
 
@@ -500,10 +503,10 @@ static void a_pod_with_persistent_volumes_needs_an_agent_that_shares_them(void *
     struct mu_app *a = make_app("/a", 1);
     struct match_result r;
     (void)mu_app_add_disk(a);
-    assert_true(match_kind(a, older, "n1", &r));
+    assert_true(match_kind(ON_N1(a, older), &r));
     (void)mu_app_add_container(a);
-    assert_true(match_kind(a, MU_ABILITIES, "n1", &r));
-    assert_false(match_kind(a, older, "n1", &r));
+    assert_true(match_kind(ON_N1(a, MU_ABILITIES), &r));
+    assert_false(match_kind(ON_N1(a, older), &r));
     assert_string_equal(r.text,
                         "persistent volumes of pods: the agent on n1 needs an upgrade");
     mu_app_unref(a);
@@ -580,9 +583,9 @@ static void an_app_needs_a_containerizer_for_its_kind(void **state)
         if (cases[i].is_pod) {
             (void)mu_app_add_container(a);
         }
-        assert_true(match_kind(a, all & ~cases[i].fatal, "n1", &r));
+        assert_true(match_kind(ON_N1(a, all & ~cases[i].fatal), &r));
         for (uint32_t bit = MU_LACKS_COMMANDS; bit <= MU_LACKS_DOCKER; bit <<= 1) {
-            assert_int_equal(match_kind(a, bit, "n1", &r), (bit & cases[i].fatal) == 0);
+            assert_int_equal(match_kind(ON_N1(a, bit), &r), (bit & cases[i].fatal) == 0);
         }
         mu_app_unref(a);
     }

@@ -629,6 +629,21 @@ enum mu_drain_state { /* since 0.6; the numbers are those of Mesos */
                       MU_DRAINING = 1, /* tasks are leaving the agent */
                       MU_DRAINED = 2   /* it has no tasks, and gets none */
 };
+/* Since 0.13. How an agent runs its tasks. 0: the agent is too old to say so. */
+enum mu_runtimes {
+    MU_RUNTIMES_REPORTED = 1u << 0,
+    /* A containerizer with an engine gets the type DOCKER, even while that is down. */
+    MU_RUNTIME_ENGINE = 1u << 1,
+    /* No containerizer has an engine, and the native one can run the type DOCKER. */
+    MU_RUNTIME_NATIVE = 1u << 2,
+    /* With MU_RUNTIME_NATIVE: hosts with an engine are not preferred to this one. */
+    MU_RUNTIME_EQUAL = 1u << 3,
+    /* What the containerizer for the type DOCKER, or for other tasks, says it lacks. */
+    MU_RUNTIME_DOCKER_LACKS_EXEC = 1u << 4,
+    MU_RUNTIME_DOCKER_LACKS_NETWORK = 1u << 5,
+    MU_RUNTIME_OTHER_LACKS_EXEC = 1u << 6,
+    MU_RUNTIME_OTHER_LACKS_NETWORK = 1u << 7,
+};
 struct mu_agent_row {
     const char *id, *hostname, *ip, *version;
     uint32_t port;
@@ -676,6 +691,9 @@ struct mu_agent_row {
     /* Since 0.11, in LOCAL_AGENT only. */
     bool is_shutting_down; /* the host */
     bool is_retiring;      /* the agent leaves the cluster, or was expelled */
+    /* The next members exist since 0.13. */
+    uint32_t runtimes;          /* enum mu_runtimes */
+    const char *containerizers; /* its --containerizers; NULL: the agent is too old */
 };
 struct mu_framework_row {
     const char *id, *name, *user, *role, *hostname, *principal, *webui_url;

@@ -48,6 +48,10 @@ struct agent_containerizer {
     const char *name; /* borrowed for the process's life */
     const struct mu_containerizer_ops *ops;
     void *instance;
+    uint32_t traits;   /* MU_TRAIT_ONE_TYPE and MU_TRAIT_DOCKER_FALLBACK */
+    bool is_equal;     /* see MU_RUNTIME_EQUAL */
+    bool has_engine;   /* it handles the type DOCKER, and is no fallback */
+    bool skips_docker; /* it is a fallback, and another one has an engine */
 };
 
 /* ---- how executors authenticate ---- */

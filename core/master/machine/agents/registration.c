@@ -53,6 +53,8 @@ static bool same_host(const struct mu_agent_info *a, const struct mu_agent_info 
 static bool same_info(const struct mu_agent_info *a, const struct mu_agent_info *b)
 {
     return same_host(a, b) && a->port == b->port && same_text(a->version, b->version) &&
+           a->runtimes == b->runtimes &&
+           same_text(a->containerizers, b->containerizers) &&
            master_same_base(&a->resources, &b->resources) &&
            mu_pairs_equal(&a->attributes, &b->attributes);
 }

@@ -112,6 +112,7 @@ void master_report_host(struct master *m, const struct master_agent *a)
                                               .hostname = a->info.hostname,
                                               .version = a->info.version,
                                               .abilities = a->info.abilities,
+                                              .runtimes = a->info.runtimes,
                                               .resources = a->info.resources,
                                               .attributes = a->info.attributes,
                                               .unavailable = a->unavailable});

@@ -12,6 +12,7 @@
 #include "master/machine/offers/allocator/allocator.h"
 #include "master/machine/offers/offers.h"
 #include "master/machine/structs.h"
+#include "views/runtimes.h"
 
 /* The offers of this many agents take a few milliseconds. Further steps do the rest. */
 #define CHECKS_PER_STEP 256u
@@ -59,6 +60,25 @@ static char *role_to_tell(const struct master_offer *o)
     return has_many ? mu_xstrdup(allocator_seat_role(o->seat)) : NULL;
 }
 
+/* An app scheduler in another process cannot see the other hosts. So it learns here that
+ * a native host has no host with an engine to yield to. */
+static uint32_t runtimes_to_tell(const struct master *m,
+                                 const struct master_framework *f,
+                                 const struct mu_agent_info *info)
+{
+    if ((f->info.capabilities & MU_CAP_MUSTER) == 0 ||
+        !plug_is_fallback(info->runtimes)) {
+        return info->runtimes;
+    }
+    mu_map_foreach (e, &m->leadership->agents) {
+        const struct master_agent *a = e->value;
+        if (a->state != AGENT_GONE && plug_has_engine(a->info.runtimes)) {
+            return info->runtimes;
+        }
+    }
+    return info->runtimes | MU_RUNTIME_EQUAL;
+}
+
 static void add_to_batch(struct master *m, const struct master_offer *o)
 {
     struct master_framework *f = o->framework;
@@ -76,6 +96,7 @@ static void add_to_batch(struct master *m, const struct master_offer *o)
                              .version = info->version,
                              .port = info->port,
                              .abilities = info->abilities,
+                             .runtimes = runtimes_to_tell(m, f, info),
                              .resources = o->resources,
                              .attributes = info->attributes,
                              .unavailable = o->agent->unavailable};

@@ -1,6 +1,7 @@
 /* See nodes.h. */
 #include "master/nodes.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "definitions/json/members.h"
@@ -13,6 +14,7 @@
 #include "views/clone_view.h"
 #include "views/floating.h"
 #include "views/host_memory.h"
+#include "views/runtimes.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
 
@@ -174,6 +176,34 @@ static void write_reserved(struct mu_jw *w, const struct mu_agent_row *a)
     mu_resources_release(&sum);
 }
 
+static const char *docker_tasks_of(uint32_t runtimes)
+{
+    if ((runtimes & MU_RUNTIME_ENGINE) != 0) {
+        return "engine";
+    }
+    if ((runtimes & MU_RUNTIME_NATIVE) != 0) {
+        return plug_is_fallback(runtimes) ? "fallback" : "native";
+    }
+    return "none";
+}
+
+static void write_runtimes(struct mu_jw *w, const struct mu_agent_row *a)
+{
+    if (a->runtimes == 0 || a->containerizers == NULL) {
+        return;
+    }
+    plug_kv_array(w, "runtimes");
+    for (const char *p = a->containerizers; *p != '\0'; p += *p == ',') {
+        char name[64];
+        size_t len = strcspn(p, ",");
+        (void)snprintf(name, sizeof(name), "%.*s", (int)len, p);
+        mu_jw_string(w, name);
+        p += len;
+    }
+    mu_jw_array_end(w);
+    mu_jw_kv_string(w, "docker_tasks", docker_tasks_of(a->runtimes));
+}
+
 static void write_members(void *arg, const void *row)
 {
     struct list *l = arg;
@@ -185,6 +215,7 @@ static void write_members(void *arg, const void *row)
     plug_kv_optional(w, "ip", a->ip);
     mu_jw_kv_int(w, "port", a->port);
     write_status(w, a, n, l->is_older_command);
+    write_runtimes(w, a);
     mrt_pairs_write(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
     write_ports(w, a->total);

@@ -492,6 +492,7 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
         leaving_forget(s, &m->agent_id);
         hosts_forget(s, m->agent_id.s);
+        hosts_reconsider_native(s);
         reconcile_guarded(s, &m->agent_id);
         /* The master sends no update for idle volumes of an agent that is removed, nor
          * for tasks that it has not seen since a failover. Their instances would wait for

@@ -345,6 +345,11 @@ static void put_awaited_home(const struct scheduler *s,
                              const struct sched_home *h,
                              struct mu_buf *out)
 {
+    const struct match_request in = {.app = def,
+                                     .place = {h->host, &h->attributes},
+                                     .abilities = h->abilities,
+                                     .runtimes = h->runtimes,
+                                     .is_tied = true};
     struct match_result unfit = {0};
     if (h->is_missing) {
         missing_put_waiting(h, out);
@@ -352,7 +357,7 @@ static void put_awaited_home(const struct scheduler *s,
         (void)mu_buf_printf(
             out, "the instance waits for capacity on %s, which has its volumes: %s",
             h->host, h->resize.why);
-    } else if (!match_kind(def, h->abilities, h->host, &unfit)) {
+    } else if (!match_kind(&in, &unfit)) {
         (void)mu_buf_printf(out, "%s; this host has the volumes of the instance",
                             unfit.text);
     } else if (launch_network_bars(s->cfg.network, def, h->agent_id.s, out)) {

@@ -20,6 +20,9 @@
 /* The offers of a message share this number. That bounds the work of a step, and leaves
  * runs for the agents that the master offers next. */
 #define TASKS_PER_MESSAGE 768u
+/* The machine does not hear when a host with an engine leaves the cluster. So it looks at
+ * the offers of a host that has yielded to one again after this time. */
+#define YIELD_MS 5000u
 #define NS_PER_MS 1000000
 
 struct open_offer {
@@ -29,6 +32,7 @@ struct open_offer {
     struct jobs_role *role;
     struct mu_list *next_need; /* in role->needs; NULL: the offer is done with */
     struct jobs_accept *accept;
+    bool has_yielded; /* the host has left a run to the hosts with an engine */
 };
 
 /* ---- the task ---- */
@@ -154,9 +158,36 @@ static const char *agent_obstacle(const struct jobs_machine *m,
     return NULL;
 }
 
+static void note_active(void *arg, const void *row)
+{
+    *(bool *)arg = ((const struct mu_agent_row *)row)->active;
+}
+
+/* A refusal stays until its host answers again or takes no tasks, or until another host
+ * has as much to tell. */
+static void note_refusal(struct jobs_need *n,
+                         const struct match_request *in,
+                         const struct match_result *refusal)
+{
+    enum match_relevance relevance = match_relevance(in, refusal);
+    bool stays = false;
+    if (relevance < n->relevance && in->query_master != NULL &&
+        strcmp(n->refused_agent.s, in->agent_id) != 0) {
+        /* Without a row, the agent has gone. */
+        (void)in->query_master(in->query_arg, MU_Q_AGENTS, n->refused_agent.s,
+                               note_active, &stays);
+    }
+    if (!stays) {
+        (void)snprintf(n->refusal, sizeof(n->refusal), "%s", refusal->text);
+        (void)snprintf(n->refused_agent.s, sizeof(n->refused_agent.s), "%s",
+                       in->agent_id);
+        n->relevance = relevance;
+    }
+}
+
 static bool fits(struct jobs_machine *m,
                  const struct jobs_live *l,
-                 const struct open_offer *o,
+                 struct open_offer *o,
                  struct match_result *out)
 {
     struct jobs_need *n = l->need;
@@ -170,21 +201,19 @@ static bool fits(struct jobs_machine *m,
         (void)snprintf(n->refusal, sizeof(n->refusal), "%.100s %s", o->host, obstacle);
         return false;
     }
-    const struct match_request request = {
-        .app = l->launch.app,
-        .role = m->cfg.role,
-        .free = &o->free,
-        .place = {o->host, &o->offer->attributes},
-        .abilities = o->offer->abilities,
-        .version = o->offer->version,
-        .agent_id = o->offer->agent_id.s,
-        .network = m->cfg.lookups.network,
-    };
+    struct match_request request = match_request_for(l->launch.app, o->offer);
+    request.role = m->cfg.role;
+    request.free = &o->free;
+    request.network = m->cfg.lookups.network;
+    request.is_tied = !MU_ID_EMPTY(l->launch.agent_id);
+    request.query_master = m->cfg.lookups.query_master;
+    request.query_arg = m->cfg.lookups.arg;
     if (match_master(request.app, m->master_lacks, out)) {
         match_offer(&request, &m->prng, out);
     }
     if (!out->matched) {
-        (void)snprintf(n->refusal, sizeof(n->refusal), "%s", out->text);
+        note_refusal(n, &request, out);
+        o->has_yielded = o->has_yielded || out->yields;
         n->role->awaits_network = n->role->awaits_network || request.app->is_private;
     }
     return out->matched;
@@ -249,12 +278,13 @@ begin_offer(struct jobs_machine *m, const struct mu_offer *offer, struct open_of
     }
 }
 
-static void decline_offer(struct jobs_machine *m, const struct mu_offer_id *id)
+static void
+decline_offer(struct jobs_machine *m, const struct mu_offer_id *id, uint64_t refuse_ms)
 {
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_DECLINE);
     mu_msg_add_offer_id(&msg, id);
-    msg.refuse_ms = m->cfg.decline_ms;
+    msg.refuse_ms = refuse_ms;
     jobs_emit_send(m, &msg);
     m->declines++;
 }
@@ -271,7 +301,7 @@ static void finish_offer(struct jobs_machine *m, struct open_offer *o)
         mu_list_append(&o->role->needs, first);
         return;
     }
-    decline_offer(m, &o->offer->id);
+    decline_offer(m, &o->offer->id, o->has_yielded ? YIELD_MS : m->cfg.decline_ms);
 }
 
 void jobs_offers_take(struct jobs_machine *m, const struct mu_msg *msg)
@@ -331,7 +361,7 @@ void jobs_offers_settle(struct jobs_machine *m)
         struct jobs_accept *a = e->value;
         if (!a->is_void) {
             a->is_void = true;
-            decline_offer(m, &a->offer_id);
+            decline_offer(m, &a->offer_id, m->cfg.decline_ms);
         }
     }
 }

@@ -89,6 +89,8 @@ struct jobs_need {
     struct mu_list in_role, in_emptied;
     struct mu_list runs; /* struct jobs_live, oldest first */
     char refusal[400];   /* why the latest offer did not fit; "": there was none */
+    struct mu_agent_id refused_agent;
+    uint32_t relevance; /* of that refusal: enum match_relevance */
 };
 
 struct jobs_role {

@@ -567,6 +567,8 @@ export interface Node {
   unreachable_since?: string; // When the agent was marked unreachable.
   silent_since?: string; // When the agent stopped responding.
   address_wait?: string; // Set while a drain waits for floating IPs to move.
+  runtimes?: string[]; // The agent's `--containerizers`. Missing for an agent before 0.6.0.
+  docker_tasks?: "engine" | "native" | "fallback" | "none"; // How the host runs tasks of the type `DOCKER`: in an engine (also while that is down), natively, natively only if no host with an engine can take the task, or not at all. Missing for an agent before 0.6.0.
   attributes: Record<string, string>; // Agent attributes, for constraints.
   total: Amounts; // Total resources for tasks.
   reserved: Amounts; // Resources allocated to tasks.

@@ -66,11 +66,11 @@ struct forecast_app {
     /* PHASE_ROLL counts new instances. PHASE_EVERY_HOST counts hosts. */
     size_t done, missing, up, canaries, min_up, full;
     /* The refusal of the host that came closest. */
-    int reason;
+    int closeness; /* -1: none has refused */
     char refusal[sizeof(((struct match_result *)NULL)->text)];
     const char *refused_by; /* the id of that agent */
     uint16_t missed_port;
-    bool lacks_secrets_dir;
+    bool lacks_secrets_dir, needs_engine;
 };
 
 struct forecast {
@@ -165,18 +165,11 @@ static void give_back(const struct forecast_task *t)
 static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_host *h)
 {
     struct match_result m;
-    const struct match_request in = {
-        .app = a->def,
-        .role = f->s->cfg.role,
-        .placed = a->placed.v,
-        .placed_count = a->placed.count,
-        .free = &h->free,
-        .place = {h->agent.hostname, &h->agent.attributes},
-        .abilities = h->agent.abilities,
-        .version = h->agent.version,
-        .agent_id = h->agent.agent_id.s,
-        .network = f->s->cfg.network,
-    };
+    struct match_request in = hosts_request(f->s, a->def, &h->agent);
+    in.placed = a->placed.v;
+    in.placed_count = a->placed.count;
+    in.free = &h->free;
+    in.is_tied = a->phase == PHASE_RESIDENT;
     f->tries += 1 + a->def->constraint_count * (1 + a->placed.count / 16);
     /* Each instance cuts a range of free ports in two, which slows the next comparison.
      */
@@ -187,8 +180,11 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
     int reason = m.matched && mu_resources_subtract(&h->free, &m.resources, NULL) == 0
                      ? -1
                      : (int)m.reason;
-    if (reason > a->reason) {
-        a->reason = reason;
+    int closeness =
+        reason < 0 ? -1 : (int)match_relevance(&in, &m) * MATCH_REASON_COUNT + reason;
+    if (closeness > a->closeness) {
+        a->closeness = closeness;
+        a->needs_engine = m.needs_engine;
         memcpy(a->refusal, m.text, sizeof(a->refusal));
         a->refused_by = h->agent.agent_id.s;
         a->missed_port = m.missed_port;
@@ -200,7 +196,7 @@ static int try_host(struct forecast *f, struct forecast_app *a, struct forecast_
 
 static bool try_all_hosts(struct forecast *f, struct forecast_app *a)
 {
-    a->reason = -1;
+    a->closeness = -1;
     for (size_t i = 0; i < f->hosts.count; i++) {
         struct forecast_host *h = f->hosts.v[f->next_host++ % f->hosts.count];
         if (f->tries > FORECAST_TRIES || try_host(f, a, h) < 0) {
@@ -321,8 +317,9 @@ static void play_resident(struct forecast *f, struct forecast_app *a)
 {
     if (a->old.count > 0) {
         struct forecast_host *h = end_one_old(a);
-        a->reason = -1;
-        if (h != NULL && f->tries <= FORECAST_TRIES && try_host(f, a, h) >= MATCH_CPUS) {
+        a->closeness = -1;
+        int reason = h != NULL && f->tries <= FORECAST_TRIES ? try_host(f, a, h) : -1;
+        if (reason >= MATCH_CPUS || (reason >= 0 && a->needs_engine)) {
             refuse_app(f, a, mu_xstrdup("An instance must stay with its volumes"));
         }
         return;
@@ -418,7 +415,8 @@ static void begin_app(struct forecast *f, const struct mu_deployment_action *act
         return; /* it launches nothing */
     }
     struct forecast_app *a = &f->app;
-    *a = (struct forecast_app){.phase = PHASE_SORT, .id = action->app_id, .reason = -1};
+    *a =
+        (struct forecast_app){.phase = PHASE_SORT, .id = action->app_id, .closeness = -1};
     f->app_number++;
     a->follows =
         given != NULL && action->kind == MU_ACTION_RESTART && is_follower(f->s, *given);

@@ -20,6 +20,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/homes/homes.h"
 #include "machine/hosts/room.h"
 #include "machine/hosts/slots.h"
 #include "machine/launch/bad_host.h"
@@ -70,6 +71,18 @@ struct prepared_places {
 
 /* ---- the choice of the agent ---- */
 
+static bool has_home_on(const struct scheduler *s,
+                        const struct mu_app *def,
+                        const struct known_host *host)
+{
+    bool has = false;
+    for (const struct sched_home *h = homes_first(s, def->id); h != NULL;
+         h = homes_next(s, h)) {
+        has = has || strcmp(h->agent_id.s, host->all.agent_id.s) == 0;
+    }
+    return has;
+}
+
 static bool can_run_on(const struct scheduler *s,
                        const struct known_host *h,
                        const struct mu_app *def)
@@ -83,7 +96,8 @@ static bool can_run_on(const struct scheduler *s,
     MU_AUTO_BUF(unused, 0);
     const struct match_request files = {
         .app = def, .place = place, .version = h->all.version};
-    return slots_can_run(s, h, def) &&
+    return (has_home_on(s, def, h) ? slots_could_run(s, h, def)
+                                   : slots_can_run(s, h, def)) &&
            match_file_layout(&files, &(struct match_result){0}) &&
            !launch_network_bars(s->cfg.network, def, h->all.agent_id.s, &unused);
 }

@@ -112,7 +112,8 @@ struct sched_home {
     bool seems_unused;
     /* The master has answered that it knows no agent with the id agent_id. */
     bool is_agent_unknown;
-    uint32_t abilities; /* of the agent, in the last offer that the app looked at */
+    /* Of the agent, in the last offer that the app looked at. */
+    uint32_t abilities, runtimes;
     struct home_resize resize;
     struct home_pause pause;
     struct home_rehearsal *rehearsal; /* NULL: none */

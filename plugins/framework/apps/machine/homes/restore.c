@@ -44,6 +44,7 @@ void restore_match_offer(struct scheduler *s,
     /* The constraints must not count the home against itself. */
     struct constraint_place *others = mu_xcalloc(in->placed_count + 1, sizeof(*others));
     struct match_request request = *in;
+    request.is_tied = true;
     request.placed = others;
     request.placed_count = 0;
     for (size_t i = 0; i < in->placed_count; i++) {

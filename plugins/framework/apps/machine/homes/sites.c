@@ -90,18 +90,14 @@ static struct match_request request_for(const struct site_search *x,
                                         const struct mu_offer *agent,
                                         const struct mu_resources *room)
 {
-    return (struct match_request){
-        .app = def,
-        .role = x->s->cfg.role,
-        .placed = x->others.v,
-        .placed_count = def == x->def ? x->others.count : 0,
-        .free = room,
-        .place = {agent->hostname, &agent->attributes},
-        .abilities = agent->abilities,
-        .version = agent->version,
-        .agent_id = agent->agent_id.s,
-        .network = x->s->cfg.network,
-    };
+    struct match_request in = hosts_request(x->s, def, agent);
+    in.placed = x->others.v;
+    in.placed_count = def == x->def ? x->others.count : 0;
+    in.free = room;
+    /* The data is there, or the user has named the host for it. */
+    in.is_tied = x->in->agent_id[0] != '\0' ||
+                 (x->old != NULL && strcmp(x->old->agent_id.s, agent->agent_id.s) == 0);
+    return in;
 }
 
 /* Does an app other than the one that moves have data on another agent? */

@@ -86,7 +86,7 @@ static bool is_extra(const struct scheduler *s,
                      const struct sched_task *t)
 {
     return slot == NULL || slot->keeper != t ||
-           (!slot->can_run && t->is_old && slots_can_run(s, slot->host, t->def));
+           (!slot->can_run && t->is_old && slots_could_run(s, slot->host, t->def));
 }
 
 static void survey_task(const struct scheduler *s, struct sched_task *t, struct survey *v)

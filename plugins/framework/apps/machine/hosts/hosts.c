@@ -9,12 +9,43 @@
 #include "machine/machine.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
+#include "views/runtimes.h"
+
+struct match_request hosts_request(const struct scheduler *s,
+                                   const struct mu_app *def,
+                                   const struct mu_offer *agent)
+{
+    struct match_request in = match_request_for(def, agent);
+    in.role = s->cfg.role;
+    in.network = s->cfg.network;
+    in.query_master = s->cfg.query_master;
+    in.query_arg = s->cfg.explain_arg;
+    return in;
+}
 
 static void tell_apps(struct scheduler *s, const char *id, const struct known_host *h)
 {
     mu_omap_foreach (e, &s->hosts.apps) {
         slots_take_host(s, e->value, id, h);
         app_mark_dirty(s, e->value);
+    }
+}
+
+static bool is_native(const struct known_host *h)
+{
+    return (h->all.runtimes & MU_RUNTIME_NATIVE) != 0;
+}
+
+void hosts_reconsider_native(struct scheduler *s)
+{
+    if (s->hosts.native_count == 0) {
+        return;
+    }
+    s->demand.new_work = true;
+    mu_omap_foreach (e, &s->hosts.all) {
+        if (is_native(e->value)) {
+            tell_apps(s, e->key, e->value);
+        }
     }
 }
 
@@ -56,15 +87,23 @@ void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
         return;
     }
     struct known_host *h = mu_omap_get(&s->hosts.all, o->agent_id.s);
+    bool is_other = h == NULL ? plug_has_engine(o->runtimes)
+                              : h->all.runtimes != o->runtimes ||
+                                    !mu_pairs_equal(&h->all.attributes, &o->attributes);
     if (h == NULL) {
         h = MU_NEW(struct known_host);
         mu_omap_put(&s->hosts.all, o->agent_id.s, h);
     }
+    s->hosts.native_count -= is_native(h);
     mu_offer_release(&h->all);
     mu_offer_copy(&h->all, o);
+    s->hosts.native_count += is_native(h);
     h->state = m->latest_state;
     h->subscription = s->subscriptions;
     tell_apps(s, o->agent_id.s, h);
+    if (is_other) {
+        hosts_reconsider_native(s);
+    }
 }
 
 void hosts_forget(struct scheduler *s, const char *agent_id)
@@ -72,6 +111,7 @@ void hosts_forget(struct scheduler *s, const char *agent_id)
     struct known_host *h = mu_omap_get(&s->hosts.all, agent_id);
     if (h != NULL) {
         tell_apps(s, agent_id, NULL);
+        s->hosts.native_count -= is_native(h);
         (void)mu_omap_remove(&s->hosts.all, h->all.agent_id.s);
         mu_offer_release(&h->all);
         free(h);

@@ -6,6 +6,7 @@
 
 #include "base/omap.h"
 #include "domain/message.h"
+#include "launch/matcher.h"
 
 struct scheduler;
 
@@ -18,15 +19,24 @@ struct known_host {
 struct hosts {
     struct mu_omap all;  /* agent id -> struct known_host */
     struct mu_omap apps; /* id -> struct sched_app: the apps that have slots */
+    size_t native_count; /* how many of `all` have MU_RUNTIME_NATIVE */
     /* The deployments up to this version are older than the subscription. */
     int64_t early_version_ms;
     bool is_complete; /* the master has reported all agents, and awaits no more */
 };
 
+/* Return a request to match def with all resources of `agent`, and no other instances. */
+struct match_request hosts_request(const struct scheduler *s,
+                                   const struct mu_app *def,
+                                   const struct mu_offer *agent);
+
 /* Handle HOST_STATE. One without a host says that all agents are back. */
 void hosts_on_message(struct scheduler *s, const struct mu_msg *m);
 /* The master has removed this agent, or cannot reach it. */
 void hosts_forget(struct scheduler *s, const char *agent_id);
+/* The hosts with an engine have changed, on which it depends whether a native host takes
+ * a task (launch/runtime.h). */
+void hosts_reconsider_native(struct scheduler *s);
 /* Forget the hosts that only an earlier subscription has reported. */
 void hosts_forget_stale(struct scheduler *s);
 /* No app may have slots. */

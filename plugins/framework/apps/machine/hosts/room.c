@@ -55,18 +55,10 @@ bool room_is_on(const struct scheduler *s,
         whole.disk_milli +=
             def->disks[i].disk == MU_DISK_ROOT ? def->disks[i].size_milli : 0;
     }
-    const struct match_request in = {
-        .app = &whole,
-        .role = s->cfg.role,
-        .placed = placed,
-        .placed_count = placed_count,
-        .free = &room.free,
-        .place = {h->all.hostname, &h->all.attributes},
-        .abilities = h->all.abilities,
-        .version = h->all.version,
-        .agent_id = room.agent_id,
-        .network = s->cfg.network,
-    };
+    struct match_request in = hosts_request(s, &whole, &h->all);
+    in.placed = placed;
+    in.placed_count = placed_count;
+    in.free = &room.free;
     struct mu_prng prng;
     mu_prng_seed(&prng, 1); /* it only picks ports */
     struct match_result m;

@@ -24,13 +24,16 @@ bool slots_can_run(const struct scheduler *s,
                    const struct known_host *h,
                    const struct mu_app *def)
 {
-    const struct match_request in = {
-        .app = def,
-        .role = s->cfg.role,
-        .free = &h->all.resources,
-        .place = {h->all.hostname, &h->all.attributes},
-        .abilities = h->all.abilities,
-    };
+    const struct match_request in = hosts_request(s, def, &h->all);
+    return match_host(&in);
+}
+
+bool slots_could_run(const struct scheduler *s,
+                     const struct known_host *h,
+                     const struct mu_app *def)
+{
+    struct match_request in = hosts_request(s, def, &h->all);
+    in.is_tied = true;
     return match_host(&in);
 }
 

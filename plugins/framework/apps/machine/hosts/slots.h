@@ -56,6 +56,10 @@ void slots_take_host(struct scheduler *s,
 bool slots_can_run(const struct scheduler *s,
                    const struct known_host *h,
                    const struct mu_app *def);
+/* The same, even if it is a native host that leaves def to the hosts with an engine. */
+bool slots_could_run(const struct scheduler *s,
+                     const struct known_host *h,
+                     const struct mu_app *def);
 
 bool slots_is_vacant(const struct sched_app *a, const char *agent_id);
 /* An offer of this agent has been used for the app, or refused. */

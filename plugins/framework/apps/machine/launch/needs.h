@@ -33,8 +33,9 @@ struct need {
     /* The fixed port that the latest refusal has missed (0: none), and on which agent. */
     uint16_t missed_port;
     struct mu_agent_id refused_agent;
-    char *role; /* its name in sched_roles.needs */
-    char key[]; /* match_put_key() */
+    enum match_relevance relevance; /* of that refusal */
+    char *role;                     /* its name in sched_roles.needs */
+    char key[];                     /* match_put_key() */
 };
 
 /* An app's entry in the launch queue joins a need when the app becomes ready to launch,

@@ -414,14 +414,42 @@ static void refuse_pending(struct scheduler *s,
     }
 }
 
+static struct match_request request_of(const struct scheduler *s,
+                                       const struct candidate *c,
+                                       const struct sched_offer *o)
+{
+    struct match_request in = hosts_request(s, next_in_line(c->need)->def, &o->offer);
+    in.placed = c->placed.v;
+    in.placed_count = c->placed.count;
+    in.free = &o->free;
+    return in;
+}
+
+/* A refusal stays until its host answers again or takes no tasks, or until another host
+ * has as much to tell. */
+static bool replaces_refusal(const struct scheduler *s,
+                             const struct need *n,
+                             const struct sched_offer *o,
+                             enum match_relevance relevance)
+{
+    const struct known_host *h = mu_omap_get(&s->hosts.all, n->refused_agent.s);
+    return relevance >= n->relevance || h == NULL ||
+           (h->state & MU_HOST_TAKES_TASKS) == 0 ||
+           strcmp(n->refused_agent.s, o->offer.agent_id.s) == 0;
+}
+
 static void note_refusal(struct scheduler *s,
-                         struct need *n,
+                         const struct candidate *c,
                          const struct sched_offer *o,
                          const struct match_result *m)
 {
+    struct need *n = c->need;
+    const struct match_request in = request_of(s, c, o);
+    enum match_relevance relevance = match_relevance(&in, m);
     s->demand.awaits_network =
         s->demand.awaits_network || next_in_line(n)->def->is_private;
-    if (m->text[0] != '\0') {
+    if (m->text[0] != '\0' && replaces_refusal(s, n, o, relevance)) {
+        n->relevance = relevance;
         (void)snprintf(n->refusal, sizeof(n->refusal), "%s", m->text);
         n->missed_port = m->missed_port;
         n->refused_agent = o->offer.agent_id;
@@ -478,18 +506,7 @@ compare_offer(struct round *r, size_t offer, struct candidate *c, struct compare
     struct launch_entry *e = next_in_line(c->need);
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
     prepare_match(r->s, c);
-    struct match_request in = {
-        .app = e->def,
-        .role = r->s->cfg.role,
-        .placed = c->placed.v,
-        .placed_count = c->placed.count,
-        .free = &o->free,
-        .place = {o->offer.hostname, &o->offer.attributes},
-        .abilities = o->offer.abilities,
-        .version = o->offer.version,
-        .agent_id = o->offer.agent_id.s,
-        .network = r->s->cfg.network,
-    };
+    const struct match_request in = request_of(r->s, c, o);
     struct match_result *m = &out->match;
     if (!match_master(e->def, r->s->master_lacks, m) || !match_lenders(r->s, &in, m)) {
         /* m has the reason. */
@@ -564,6 +581,7 @@ static enum attempt try_place(struct round *r, size_t offer, size_t candidate)
         /* Move the app to the end of the list, so that the apps of a need are served
          * round-robin. */
         move_to_end(c->need, e);
+        c->need->relevance = MATCH_WRONG_HOST; /* older refusals may be out of date */
         place_instance(r, c, e, o, &m, home);
     } else {
         /* The rest of the offer only gets smaller, so it will not have enough resources
@@ -571,7 +589,7 @@ static enum attempt try_place(struct round *r, size_t offer, size_t candidate)
          * placed. */
         cell->blocked = m.reason != MATCH_CONSTRAINT || e->def->constraint_count == 0;
         cell->reason = (uint8_t)(m.reason + 1);
-        note_refusal(r->s, c->need, o, &m);
+        note_refusal(r->s, c, o, &m);
     }
     match_result_release(&m);
     if (!matched) {

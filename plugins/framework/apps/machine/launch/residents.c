@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
@@ -19,6 +20,7 @@
 #include "machine/homes/resize.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/restore.h"
+#include "machine/hosts/hosts.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
@@ -87,6 +89,7 @@ static enum resident_answer make_restored(struct scheduler *s,
         s->demand.new_work |= h->is_switched; /* the replaced home can go */
     } else {
         out->reason = m.result.reason;
+        out->yields = m.result.yields;
         out->missed_port = m.result.missed_port;
         memcpy(out->text, m.result.text, sizeof(out->text));
     }
@@ -103,16 +106,8 @@ static void serve_switched(struct scheduler *s,
         /* The switch has checked the constraints. By now, the data is on this host. */
         struct mu_app plain = *def;
         plain.constraint_count = 0;
-        const struct match_request in = {
-            .app = &plain,
-            .role = s->cfg.role,
-            .free = &o->free,
-            .place = {o->offer.hostname, &o->offer.attributes},
-            .abilities = o->offer.abilities,
-            .version = o->offer.version,
-            .agent_id = o->offer.agent_id.s,
-            .network = s->cfg.network,
-        };
+        struct match_request in = hosts_request(s, &plain, &o->offer);
+        in.free = &o->free;
         struct match_result unused = {0};
         (void)make_restored(s, h, o, &in, &unused);
     } else if ((!h->is_wanted || lending_must_wait(s, def)) &&
@@ -136,6 +131,33 @@ void resident_serve_switched(struct scheduler *s, struct sched_offer *o)
     }
 }
 
+/* The apps that share a volume must follow it. So do not create it on a native host if
+ * one of them belongs on a host with an engine. */
+static bool suits_borrowers(const struct scheduler *s,
+                            const char *lender,
+                            const struct mu_offer *agent,
+                            struct match_result *out)
+{
+    if ((agent->runtimes & MU_RUNTIME_NATIVE) == 0) {
+        return true;
+    }
+    mu_omap_foreach (e, &s->borrowers) {
+        const struct mu_app *def = app_definition(s, e->key);
+        if (def == NULL || !plug_borrows_from(def, lender, NULL)) {
+            continue;
+        }
+        const struct match_request in = hosts_request(s, def, agent);
+        struct match_result m = {0};
+        if (!match_kind(&in, &m) && m.needs_engine) {
+            *out = (struct match_result){.reason = m.reason, .needs_engine = true};
+            (void)snprintf(out->text, sizeof(out->text),
+                           "%.80s shares the volume: %.290s", def->id, m.text);
+            return false;
+        }
+    }
+    return true;
+}
+
 enum resident_answer resident_make_new(struct scheduler *s,
                                        const struct sched_app *a,
                                        struct sched_offer *o,
@@ -153,12 +175,17 @@ enum resident_answer resident_make_new(struct scheduler *s,
         out->reason = MATCH_RESERVATION;
         return RESIDENT_REFUSED;
     }
+    if (!suits_borrowers(s, a->id, &o->offer, out)) {
+        return RESIDENT_REFUSED;
+    }
+    struct match_request request = *in;
+    request.is_tied = anchor != NULL;
     struct mu_uuid id;
     ids_draw(s, numbers_find_free(s, a->id), &id);
     const struct home_owner owner = {role, s->cfg.principal, s->framework_id.s, id.s,
                                      NULL};
     struct home_match m;
-    home_match_offer(in, &owner, &s->prng, &m);
+    home_match_offer(&request, &owner, &s->prng, &m);
     bool matched = m.result.matched;
     if (matched) {
         struct sched_home *h = home_add(s, a->id, &id);
@@ -166,6 +193,7 @@ enum resident_answer resident_make_new(struct scheduler *s,
         make_home(h, o, &m);
     } else {
         out->reason = m.result.reason;
+        out->yields = m.result.yields;
         out->missed_port = m.result.missed_port;
         memcpy(out->text, m.result.text, sizeof(out->text));
     }
@@ -175,12 +203,12 @@ enum resident_answer resident_make_new(struct scheduler *s,
 
 static void note_abilities(struct scheduler *s,
                            const struct sched_app *a,
-                           const struct sched_offer *o,
-                           uint32_t abilities)
+                           const struct sched_offer *o)
 {
     for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
         if (strcmp(h->agent_id.s, o->offer.agent_id.s) == 0) {
-            h->abilities = abilities;
+            h->abilities = o->offer.abilities;
+            h->runtimes = o->offer.runtimes;
         }
     }
 }
@@ -193,9 +221,13 @@ enum resident_answer resident_match(struct scheduler *s,
                                     struct sched_home **out_home)
 {
     *out = (struct match_result){0};
-    note_abilities(s, a, o, in->abilities);
-    if (!match_kind(in->app, in->abilities, in->place.host, out) ||
-        !match_file_layout(in, out) || !match_network(in, out)) {
+    note_abilities(s, a, o);
+    /* A home that exists decides the host. resident_make_new() asks again for a new one.
+     */
+    struct match_request tied = *in;
+    tied.is_tied = true;
+    if (!match_kind(&tied, out) || !match_file_layout(in, out) ||
+        !match_network(in, out)) {
         return RESIDENT_REFUSED;
     }
     const struct sched_home *waiting = NULL;

@@ -192,17 +192,14 @@ static bool fits_into(struct balancer *p,
                       const struct places *others,
                       struct mu_resources *out)
 {
-    const struct match_request in = {
-        .app = def,
-        .role = p->b->role,
-        .placed = others->v,
-        .placed_count = others->count,
-        .free = free,
-        .place = place_of(h->host),
-        .abilities = h->host->all->abilities,
-        .agent_id = h->host->all->agent_id.s,
-        .network = p->b->network,
-    };
+    struct match_request in = match_request_for(def, h->host->all);
+    in.role = p->b->role;
+    in.placed = others->v;
+    in.placed_count = others->count;
+    in.free = free;
+    in.network = p->b->network;
+    in.query_master = p->b->query_master;
+    in.query_arg = p->b->query_arg;
     struct match_result m;
     match_offer(&in, &p->prng, &m);
     bool is_match = m.matched;

@@ -11,6 +11,7 @@
 #define MU_APPS_MACHINE_MOVES_BALANCE_H
 
 #include <muster/app.h>
+#include <muster/kind/api.h>
 
 #include "domain/message.h"
 #include "launch/network.h"
@@ -36,6 +37,10 @@ struct balance_instance {
 struct balance {
     const char *role; /* of the framework */
     const struct launch_network *network;
+    /* As in struct match_request. */
+    int (*query_master)(
+        void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
+    void *query_arg;
     struct balance_host *hosts;
     size_t host_count;
     struct balance_instance *instances;

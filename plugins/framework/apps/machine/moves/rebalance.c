@@ -144,6 +144,8 @@ int rebalance_begin(struct scheduler *s,
     struct gathered g = {.s = s, .b = b};
     b->role = s->cfg.role;
     b->network = s->cfg.network;
+    b->query_master = s->cfg.query_master;
+    b->query_arg = s->cfg.explain_arg;
     b->hosts = mu_xcalloc(s->hosts.all.count + 1, sizeof(*b->hosts));
     rc = s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, NULL, gather_host, &g);
     mu_omap_foreach (e, &s->with_tasks) {

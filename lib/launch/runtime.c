@@ -1,0 +1,256 @@
+/* See runtime.h. */
+#include "launch/runtime.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "containers/docker/engine_only.h"
+#include "containers/images/pins.h"
+#include "containers/partners.h"
+#include "domain/reservation.h"
+#include "views/runtimes.h"
+
+static bool is_docker(const struct mu_app *app)
+{
+    return app->pod == NULL && app->container_type == MU_CONTAINER_DOCKER;
+}
+
+/* ---- what the definition needs ---- */
+
+/* Return the bits MU_LACKS_... that keep an agent from starting the app. */
+static uint32_t fatal_lacks(const struct mu_app *app)
+{
+    if (app->pod == NULL) {
+        return is_docker(app)       ? MU_LACKS_DOCKER
+               : app->image != NULL ? MU_LACKS_IMAGES
+                                    : MU_LACKS_COMMANDS;
+    }
+    uint32_t lacks = 0;
+    for (size_t i = 0; i < app->pod->container_count; i++) {
+        lacks |=
+            app->pod->containers[i].image != NULL ? MU_LACKS_IMAGES : MU_LACKS_COMMANDS;
+    }
+    return lacks;
+}
+
+static bool needs_engine(const struct mu_app *app, struct mu_buf *out_setting)
+{
+    /* It borrows from the app. */
+    struct mu_container_info container = {.type = MU_CONTAINER_DOCKER,
+                                          .parameters = app->parameters,
+                                          .volumes = app->volumes};
+    if (app->network_mode == MU_APP_NET_CONTAINER && app->network_names.count > 0) {
+        container.network = MU_NETWORK_USER;
+        container.network_name = app->network_names.v[0];
+    }
+    return plug_needs_engine(&container, out_setting);
+}
+
+/* No registry has confirmed the image, so it may exist only in the engines. */
+static bool has_unconfirmed_image(const struct mu_app *app)
+{
+    const struct plug_image image = plug_image_at(app, 0);
+    return image.digest == NULL && mu_pairs_get(&app->image_warnings, image.part) != NULL;
+}
+
+static bool has_command_check(const struct mu_checks *checks)
+{
+    bool has = false;
+    for (size_t i = 0; i < checks->count; i++) {
+        has = has || checks->v[i].protocol == MU_CHECK_COMMAND;
+    }
+    return has;
+}
+
+static bool needs_exec(const struct mu_app *app)
+{
+    bool needs = has_command_check(&app->checks);
+    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
+        needs = needs || has_command_check(&app->pod->containers[i].checks);
+    }
+    return needs;
+}
+
+/* Name the feature of the app that the host's containerizer lacks, or return NULL. */
+static const char *find_missing_ability(const struct mu_app *app, uint32_t runtimes)
+{
+    uint32_t no_exec =
+        is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_EXEC : MU_RUNTIME_OTHER_LACKS_EXEC;
+    uint32_t no_network =
+        is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_NETWORK : MU_RUNTIME_OTHER_LACKS_NETWORK;
+    if ((runtimes & no_exec) != 0 && needs_exec(app)) {
+        return "COMMAND checks";
+    }
+    return (runtimes & no_network) != 0 && app->is_private ? "the private network" : NULL;
+}
+
+/* ---- the hosts with an engine ---- */
+
+static bool has_disk(const struct mu_resources *all, uint32_t type)
+{
+    bool has = type == MU_DISK_ROOT;
+    for (size_t i = 0; !has && i < all->count; i++) {
+        struct resource_details d = {0};
+        has = resource_details_parse(all->v[i].role, &d, NULL) == 0 &&
+              d.source == (type == MU_DISK_PATH ? DISK_PATH : DISK_MOUNT);
+        resource_details_release(&d);
+    }
+    return has;
+}
+
+static bool can_have_volumes(const struct mu_app *app,
+                             const struct plug_engine_host_row *h)
+{
+    bool can = app->externals.count == 0 || (h->abilities & MU_CAN_ATTACH) != 0;
+    for (size_t i = 0; can && i < app->disk_count; i++) {
+        can = has_disk(h->resources, app->disks[i].disk);
+    }
+    return can;
+}
+
+static bool meets_constraints(const struct match_request *in,
+                              const struct plug_engine_host_row *h,
+                              size_t placed_count)
+{
+    const struct constraint_place place = {h->hostname, h->attributes};
+    for (size_t i = 0; i < in->app->constraint_count; i++) {
+        if (!constraint_allows(&in->app->constraints[i], in->app->instances, &place,
+                               in->placed, placed_count)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct engine_search {
+    const struct match_request *in;
+    bool is_found;
+    size_t placed; /* how many of the app's instances the suitable hosts have */
+    /* The host that was found, or else the last suitable one. */
+    char host[64];
+    bool is_connected, is_certain;
+};
+
+static void on_engine_host(void *arg, const void *row)
+{
+    struct engine_search *s = arg;
+    const struct plug_engine_host_row *h = row;
+    const struct match_request *in = s->in;
+    if (s->is_found || !can_have_volumes(in->app, h) || !meets_constraints(in, h, 0)) {
+        return;
+    }
+    (void)snprintf(s->host, sizeof(s->host), "%s", h->hostname);
+    s->is_connected = h->is_connected;
+    s->is_certain = h->runtimes != 0 || (h->abilities & MU_LACKS_DOCKER) == 0;
+    for (size_t i = 0; i < in->placed_count; i++) {
+        s->placed += strcmp(in->placed[i].host, h->hostname) == 0;
+    }
+    /* Hosts that hold as many instances as the app wants also have a place for the
+     * replacement of one, as soon as that one has stopped. */
+    s->is_found =
+        meets_constraints(in, h, in->placed_count) || s->placed >= in->app->instances;
+}
+
+/* Volumes or a partner have chosen the host already. */
+static bool is_tied(const struct match_request *in)
+{
+    return in->is_tied || in->app->borrows.count > 0 ||
+           plug_partner_name(&in->app->parameters) != NULL;
+}
+
+static bool yields(const struct match_request *in, struct match_result *out)
+{
+    bool is_fallback = plug_is_fallback(in->runtimes);
+    if (is_tied(in) || !(is_fallback || has_unconfirmed_image(in->app))) {
+        return false;
+    }
+    struct engine_search s = {.in = in};
+    int rc = in->query_master != NULL
+                 ? in->query_master(in->query_arg, PLUG_Q_ENGINE_HOSTS, NULL,
+                                    on_engine_host, &s)
+                 : MU_E_UNSUPPORTED;
+    if (!s.is_found && (rc >= 0 || !is_fallback)) {
+        return false;
+    }
+    if (!is_fallback) {
+        (void)snprintf(out->text, sizeof(out->text),
+                       "the image '%.100s' may exist only in a Docker engine, and %.60s "
+                       "has none; push it to a registry",
+                       in->app->image, in->place.host);
+        return true;
+    }
+    (void)snprintf(out->text, sizeof(out->text),
+                   "%.60s leaves the task to %s%s, which %s Docker; "
+                   "--containerizers=native makes the first an equal",
+                   in->place.host, s.is_found ? s.host : "another host",
+                   s.is_found && !s.is_connected ? " (away)" : "",
+                   s.is_found && s.is_certain ? "has" : "may have");
+    return true;
+}
+
+/* ---- the rule ---- */
+
+static bool native_bars(const struct match_request *in, struct match_result *out)
+{
+    MU_AUTO_BUF(setting, 4096);
+    out->needs_engine = needs_engine(in->app, &setting);
+    if (out->needs_engine) {
+        (void)snprintf(out->text, sizeof(out->text),
+                       "%.200s needs Docker, and %.60s is a native host",
+                       mu_buf_str(&setting), in->place.host);
+        return true;
+    }
+    out->yields = yields(in, out);
+    return out->yields;
+}
+
+static void
+describe_lack(const struct match_request *in, uint32_t lacks, struct match_result *out)
+{
+    const char *kind = "Docker", *why;
+    if ((lacks & MU_LACKS_IMAGES) != 0) {
+        kind = "native images";
+        why = "needs the containerizer 'mesos', root, skopeo and umoci";
+    } else if ((lacks & MU_LACKS_COMMANDS) != 0) {
+        kind = "commands without an image";
+        why = "has no containerizer 'mesos'";
+    } else if (in->runtimes == 0) {
+        why = "has no containerizer 'docker', or its Docker engine does not respond";
+    } else if (plug_has_engine(in->runtimes)) {
+        why = "uses Docker, but its Docker engine does not respond";
+    } else {
+        why = "has no containerizer 'docker', and cannot run such tasks natively (its "
+              "log says why)";
+    }
+    (void)snprintf(out->text, sizeof(out->text), "%s: the agent on %.60s %s", kind,
+                   in->place.host, why);
+}
+
+bool runtime_bars(const struct match_request *in, struct match_result *out)
+{
+    uint32_t lacks = in->abilities & fatal_lacks(in->app);
+    bool is_native = lacks == MU_LACKS_DOCKER && (in->runtimes & MU_RUNTIME_NATIVE) != 0;
+    if (lacks != 0 && !is_native) {
+        describe_lack(in, lacks, out);
+        return true;
+    }
+    const char *missing = find_missing_ability(in->app, in->runtimes);
+    if (missing != NULL) {
+        (void)snprintf(out->text, sizeof(out->text),
+                       "%s: the containerizer on %.60s lacks this ability", missing,
+                       in->place.host);
+        return true;
+    }
+    return is_native && native_bars(in, out);
+}
+
+void runtime_put_key(const struct mu_app *app, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, " %x%s", (unsigned)fatal_lacks(app),
+                        needs_exec(app) ? " exec" : "");
+    if (is_docker(app)) {
+        (void)mu_buf_puts(out, " (");
+        (void)needs_engine(app, out);
+        (void)mu_buf_printf(out, ") %s", has_unconfirmed_image(app) ? app->image : "");
+    }
+}

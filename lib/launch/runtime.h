@@ -1,0 +1,19 @@
+/* Decides whether the runtime of a host suits a definition. All placement asks here,
+ * through match_kind(). Pure, apart from the view that the request names.
+ *
+ * A host runs the type DOCKER in an engine, or natively. A native host takes no task that
+ * needs an engine. And it yields to the hosts with an engine that could take the task,
+ * present or away, unless it is an equal. So an upgrade or an outage moves no task to
+ * another runtime. */
+#ifndef MU_LAUNCH_RUNTIME_H
+#define MU_LAUNCH_RUNTIME_H
+
+#include "launch/matcher.h"
+
+/* Return true if the host's runtime cannot start the app or must leave it to others. Then
+ * out->text says why, and out->yields and out->needs_engine tell the cases apart. */
+bool runtime_bars(const struct match_request *in, struct match_result *out);
+/* Append what runtime_bars() reads of the app, for match_put_key(). */
+void runtime_put_key(const struct mu_app *app, struct mu_buf *out);
+
+#endif
