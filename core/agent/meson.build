@@ -43,6 +43,7 @@ runtime_sources += files(
     'driver/exec_calls.c',
     'driver/host_resources.c',
     'driver/launches.c',
+    'driver/leftovers.c',
     'driver/mounts/paths.c',
     'driver/mounts/plan.c',
     'driver/mounts/stranded.c',

@@ -35,3 +35,9 @@ const char *defaults_registry_name(const char *given)
     bool is_alias = strcmp(given, plugin_defaults.disk_registry_alias) == 0;
     return is_alias ? plugin_defaults.disk_registry : given;
 }
+
+const char *defaults_containerizer_name(const char *given)
+{
+    bool is_alias = given != NULL && strcmp(given, plugin_defaults.native_alias) == 0;
+    return is_alias ? plugin_defaults.native : given;
+}

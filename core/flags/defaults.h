@@ -45,5 +45,7 @@ extern const struct plugin_defaults plugin_defaults;
 
 /* The name of the registry plugin that a user means by `given`. */
 const char *defaults_registry_name(const char *given);
+/* The same for a containerizer. Accepts NULL. */
+const char *defaults_containerizer_name(const char *given);
 
 #endif

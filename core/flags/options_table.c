@@ -59,6 +59,10 @@ static const struct option option_table[] = {
               "Containerizer plugins, in the order in which they are tried for a "
               "container. 'native' selects the plugin 'mesos', and gives the host tasks "
               "of the type DOCKER even if other hosts have Docker."}},
+    {AGENTS, .flag = {"declare_ended", MU_FLAG_STRING, 0, NULL, "NAME",
+                      "Treat the tasks of this containerizer as ended if "
+                      "--containerizers leaves it out, for example after Docker was "
+                      "removed. Their containers must have stopped."}},
     {OPTIONS_SCHEDULER,
      .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_SCHEDULER_FRAMEWORKS,
               "NAME,...", "Framework plugins: the schedulers that run in this process."}},

@@ -15,6 +15,7 @@
 #include "domain/attributes.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
+#include "flags/defaults.h"
 #include "flags/flags.h"
 #include "flags/task_variables.h"
 #include "host/host.h"
@@ -269,6 +270,8 @@ int agent_role_create(struct roles *r, struct mu_error *err)
         .transport_count = transports.count,
         .traffic = r->calls.traffic,
         .secret_source = r->calls.secret_source,
+        .declared_ended =
+            defaults_containerizer_name(roles_text_flag(f, "declare_ended")),
         .secrets_dir = roles_text_flag(f, "secrets_dir"),
         .volume_retention_ms = mu_flags_duration_ms(f, "volume_retention"),
         .keep_user = !mu_flags_bool(f, "switch_user"),

@@ -963,6 +963,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .count = cfg->containerizer_count,
         .work_dir = r->work_dir,
         .secrets_dir = cfg->secrets_dir,
+        .declared_ended = cfg->declared_ended,
         .event = on_event,
         .arg = r,
     });

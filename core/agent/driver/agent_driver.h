@@ -34,6 +34,9 @@ struct agent_driver_config {
     size_t transport_count;
     const struct mu_traffic_host *traffic;        /* NULL: none; borrowed */
     const struct mu_secret_source *secret_source; /* likewise */
+    /* The tasks of the containerizer with this name have ended, if it is not loaded.
+     * NULL: none. Borrowed for the process's life. */
+    const char *declared_ended;
     const char *secrets_dir;      /* NULL: none; borrowed for the process's life */
     uint64_t volume_retention_ms; /* domain/kept.h; 0: keep nothing */
     bool keep_user;               /* ignore the user that a task names */

@@ -6,12 +6,16 @@
 #include "agent/driver/recovery.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include <muster/kind/containerizer.h>
 
+#include "agent/driver/leftovers.h"
 #include "agent/driver/secrets.h"
 #include "base/alloc.h"
 #include "base/vec.h"
+
+#define NAMES_MAX 3u /* in an error. The log has a line for each task */
 
 /* The list of containers that a containerizer must take over after a restart of the
  * agent. Each entry has the task's whole environment with its secrets, because programs
@@ -100,17 +104,68 @@ static void on_known(void *arg, const char *name, const struct mu_container_know
     struct recovery *r = list->recovery;
     const struct agent_containerizer *c =
         agent_containerizer_find(r->cfg.containerizers, r->cfg.count, name);
-    /* This function sees all containers once for each containerizer. To report a missing
-     * containerizer only once, check for it only in the pass of on_unstarted(). */
-    if (name[0] != '\0' && c == NULL && list->of == NULL) {
-        /* No containerizer could watch or stop this container, so the agent refuses to
-         * start. */
-        fail(r, MU_E_UNSUPPORTED,
-             mu_xasprintf("container %s was started by containerizer '%s', which "
-                          "--containerizers leaves out",
-                          k->spec.id.s, name));
-    } else if (c == list->of) {
+    if (c == list->of && (c != NULL || name[0] == '\0')) {
         takeover_add(&list->taken, &r->cfg, k);
+    }
+}
+
+/* The tasks whose containerizer is not loaded, so that nothing can watch or stop them. */
+struct stranded {
+    struct recovery *recovery;
+    const char *containerizer; /* of the first one */
+    size_t count;
+    struct mu_buf *names;
+};
+
+static bool is_declared_ended(const struct recovery *r, const char *containerizer)
+{
+    return r->cfg.declared_ended != NULL &&
+           strcmp(r->cfg.declared_ended, containerizer) == 0;
+}
+
+static void on_stranded(void *arg, const char *name, const struct mu_container_known *k)
+{
+    struct stranded *s = arg;
+    struct recovery *r = s->recovery;
+    const char *task = k->spec.task->id.s;
+    if (name[0] == '\0' ||
+        agent_containerizer_find(r->cfg.containerizers, r->cfg.count, name) != NULL) {
+        return;
+    }
+    if (!is_declared_ended(r, name)) {
+        s->containerizer = s->count == 0 ? name : s->containerizer;
+        if (strcmp(name, s->containerizer) == 0 && s->count++ < NAMES_MAX) {
+            (void)mu_buf_printf(s->names, "%s%s", s->count > 1 ? ", " : "", task);
+        }
+        r->cfg.host->log(r->cfg.host, MU_WARN, "a task's containerizer is not loaded",
+                         "task=%s containerizer=%s", task, name);
+        return;
+    }
+    /* Nobody reports this container, so the machine ends its task. */
+    long pid = leftovers_find(&k->spec);
+    if (pid != 0) {
+        fail(r, MU_E_CONFLICT,
+             mu_xasprintf("--declare_ended: the task %s still has the process %ld, which "
+                          "may use its volumes. Stop it, or reboot the host",
+                          task, pid));
+    }
+}
+
+static void check_stranded(struct recovery *r)
+{
+    MU_AUTO_BUF(names, 4096);
+    struct stranded s = {.recovery = r, .names = &names};
+    (void)agent_known(r->cfg.machine, on_stranded, &s);
+    if (s.count > 0) {
+        fail(r, MU_E_UNSUPPORTED,
+             mu_xasprintf(
+                 "%zu task%s started by containerizer '%s', which --containerizers "
+                 "leaves out: %s%s. "
+                 "Add it again and run 'muster node drain' first. If it is gone and its "
+                 "containers have stopped, start the agent once with --declare_ended=%s",
+                 s.count, s.count == 1 ? " was" : "s were", s.containerizer,
+                 mu_buf_str(&names), s.count > NAMES_MAX ? ", ..." : "",
+                 s.containerizer));
     }
 }
 
@@ -158,6 +213,7 @@ static void on_unstarted(void *arg)
 {
     struct recovery *r = arg;
     struct known_list list = {.of = NULL, .recovery = r};
+    check_stranded(r);
     (void)agent_known(r->cfg.machine, on_known, &list);
     struct part none = {.recovery = r};
     for (size_t i = 0; i < list.taken.count; i++) {

@@ -15,6 +15,7 @@ struct recovery_config {
     const struct agent_containerizer *containerizers; /* borrowed */
     size_t count;
     const char *work_dir, *secrets_dir; /* borrowed; secrets_dir may be NULL */
+    const char *declared_ended;         /* as in struct agent_driver_config */
     /* One AGENT_EV_CONTAINER for each container, then AGENT_EV_RECOVERED. */
     void (*event)(void *arg, struct agent_event *ev);
     void *arg;
