@@ -35,6 +35,8 @@ cli_sources = files(
     'commands/cluster.c',
     'commands/deletion.c',
     'commands/drain.c',
+    'commands/plugins.c',
+    'commands/runtime_switch.c',
     'commands/events.c',
     'commands/exec.c',
     'commands/files.c',

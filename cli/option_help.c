@@ -19,6 +19,8 @@ static const struct {
     const char *help;
 } own_helps[] = {
     {"node drain", CLI_FORCE, "Stop all tasks of the host now, as with --deadline=0s."},
+    {"node switch", CLI_YES, "Drain the host even if some apps cannot follow."},
+    {"node switch", CLI_DEADLINE, "As for 'muster node drain'."},
     {"node reboot", CLI_FORCE,
      "Do not wait for healthy apps, for the gateways, or for an instance's turn to "
      "stop."},

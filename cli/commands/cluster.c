@@ -397,6 +397,7 @@ int cli_node_list(struct cli_session *s)
         {.title = "DISK", .is_right = true},
         {.title = "VERSION"},
         {.title = "BUILD", .can_shrink = true},
+        {.title = "RUNTIMES", .can_shrink = true},
         {.title = "WHY", .can_shrink = true},
         {.title = "ATTRIBUTES", .can_shrink = true},
     };
@@ -430,6 +431,8 @@ int cli_node_list(struct cli_session *s)
         add_disk_use(&t, node);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "version"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "build"));
+        mu_auto_free char *runtimes = cli_joined(json_object_get(node, "runtimes"));
+        cli_table_add(&t, CLI_PLAIN, runtimes);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "why"));
         mu_auto_free char *attributes = format_attributes(node);
         cli_table_add(&t, CLI_DIM, attributes);
@@ -488,6 +491,21 @@ static void say_disks(struct cli_session *s, const json_t *node)
     }
 }
 
+static void say_runtimes(struct cli_session *s, const json_t *node)
+{
+    static const char *const meanings[][2] = {
+        {"engine", "run in an engine"},
+        {"native", "run natively"},
+        {"fallback", "run natively if no host with Docker can take them"},
+        {"none", "cannot run here"}};
+    mu_auto_free char *names = cli_joined(json_object_get(node, "runtimes"));
+    for (size_t i = 0; i < MU_COUNT_OF(meanings); i++) {
+        if (cli_is(node, "docker_tasks", meanings[i][0])) {
+            cli_say(s, "%-10s %s (Docker tasks %s)", "Runtimes", names, meanings[i][1]);
+        }
+    }
+}
+
 static void say_node(struct cli_session *s, const json_t *node)
 {
     static const char *const facts[][2] = {{"Host", "hostname"},
@@ -504,6 +522,7 @@ static void say_node(struct cli_session *s, const json_t *node)
             cli_say(s, "%-10s %s", facts[i][0], cli_text(node, facts[i][1]));
         }
     }
+    say_runtimes(s, node);
     say_resource(s, node, "CPUs", "cpus");
     say_resource(s, node, "Memory", "mem");
     char available[CLI_AMOUNT_TEXT];

@@ -4,7 +4,9 @@
 #include "cli/commands/cluster.h"
 #include "cli/commands/drain.h"
 #include "cli/commands/network.h"
+#include "cli/commands/plugins.h"
 #include "cli/commands/rebalance.h"
+#include "cli/commands/runtime_switch.h"
 #include "cli/commands/services.h"
 #include "cli/history/commands.h"
 #include "cli/host/reboot.h"
@@ -55,6 +57,19 @@ const struct cli_command cli_area_hosts[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_drain},
+    {.name = "node switch",
+     .arguments = "HOST native|docker",
+     .summary = "check and drain a host, to switch its runtime",
+     .text = "The command names the apps that cannot follow the host to that runtime, "
+             "and stops if there are any. Otherwise it drains the host. Then restart the "
+             "agent with the new --containerizers, and undrain the host. Persistent "
+             "volumes keep their data.\n\n"
+             "  muster node switch host-03 native",
+     .options = CLI_OPTIONS(CLI_DRY_RUN, CLI_YES, CLI_DEADLINE, CLI_GRACE, CLI_TIMEOUT),
+     .least = 2,
+     .most = 2,
+     .first = CLI_NODE,
+     .run = cli_node_switch},
     {.name = "node reboot",
      .arguments = "HOST...",
      .summary = "reboot hosts one at a time, draining each first",
@@ -101,6 +116,10 @@ const struct cli_command cli_area_hosts[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_remove},
+    {.name = "plugin list",
+     .arguments = "",
+     .summary = "list the plugins of each master and agent, with their versions",
+     .run = cli_plugin_list},
     {.name = "rebalance",
      .arguments = "",
      .summary = "move instances to less loaded hosts",

@@ -18,6 +18,7 @@
 #include "http/http_crowd.h"
 #include "http/http_exchange.h"
 #include "http/http_server.h"
+#include "loader/loader.h"
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/framework_role.h"
@@ -28,6 +29,7 @@
 #include "rights/principal_view.h"
 #include "store/registry_store.h"
 #include "store/warden.h"
+#include "views/plugin_view.h"
 
 static struct core_calls *of_core(const struct mu_core *c)
 {
@@ -158,6 +160,16 @@ static int query_masters(const struct core_calls *calls, mu_row_cb cb, void *arg
     return rc < 0 ? rc : q.rows;
 }
 
+static int query_plugins(const struct runtime *rt, mu_row_cb cb, void *arg)
+{
+    for (size_t i = 0; i < rt->plugin_count; i++) {
+        const struct mu_plugin *p = rt->plugins[i].plugin;
+        cb(arg,
+           &(struct plug_plugin_row){loader_kind_name(p->kind), p->name, p->version});
+    }
+    return (int)rt->plugin_count;
+}
+
 static int core_query(
     const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
@@ -167,6 +179,9 @@ static int core_query(
     }
     if (type == MU_Q_FLAG_VALUE) {
         return query_flag(calls, key, cb, arg);
+    }
+    if (type == PLUG_Q_PLUGINS) {
+        return query_plugins(calls->runtime, cb, arg);
     }
     if (type == PLUG_Q_PRINCIPALS) {
         return acls_principals(access_gate_acls(calls->runtime->gate), cb, arg);

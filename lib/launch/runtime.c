@@ -4,16 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "containers/docker/engine_only.h"
-#include "containers/images/pins.h"
+#include "apps/app_engine.h"
 #include "containers/partners.h"
 #include "domain/reservation.h"
 #include "views/runtimes.h"
-
-static bool is_docker(const struct mu_app *app)
-{
-    return app->pod == NULL && app->container_type == MU_CONTAINER_DOCKER;
-}
 
 /* ---- what the definition needs ---- */
 
@@ -21,9 +15,9 @@ static bool is_docker(const struct mu_app *app)
 static uint32_t fatal_lacks(const struct mu_app *app)
 {
     if (app->pod == NULL) {
-        return is_docker(app)       ? MU_LACKS_DOCKER
-               : app->image != NULL ? MU_LACKS_IMAGES
-                                    : MU_LACKS_COMMANDS;
+        return plug_app_is_docker(app) ? MU_LACKS_DOCKER
+               : app->image != NULL    ? MU_LACKS_IMAGES
+                                       : MU_LACKS_COMMANDS;
     }
     uint32_t lacks = 0;
     for (size_t i = 0; i < app->pod->container_count; i++) {
@@ -31,26 +25,6 @@ static uint32_t fatal_lacks(const struct mu_app *app)
             app->pod->containers[i].image != NULL ? MU_LACKS_IMAGES : MU_LACKS_COMMANDS;
     }
     return lacks;
-}
-
-static bool needs_engine(const struct mu_app *app, struct mu_buf *out_setting)
-{
-    /* It borrows from the app. */
-    struct mu_container_info container = {.type = MU_CONTAINER_DOCKER,
-                                          .parameters = app->parameters,
-                                          .volumes = app->volumes};
-    if (app->network_mode == MU_APP_NET_CONTAINER && app->network_names.count > 0) {
-        container.network = MU_NETWORK_USER;
-        container.network_name = app->network_names.v[0];
-    }
-    return plug_needs_engine(&container, out_setting);
-}
-
-/* No registry has confirmed the image, so it may exist only in the engines. */
-static bool has_unconfirmed_image(const struct mu_app *app)
-{
-    const struct plug_image image = plug_image_at(app, 0);
-    return image.digest == NULL && mu_pairs_get(&app->image_warnings, image.part) != NULL;
 }
 
 static bool has_command_check(const struct mu_checks *checks)
@@ -74,10 +48,10 @@ static bool needs_exec(const struct mu_app *app)
 /* Name the feature of the app that the host's containerizer lacks, or return NULL. */
 static const char *find_missing_ability(const struct mu_app *app, uint32_t runtimes)
 {
-    uint32_t no_exec =
-        is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_EXEC : MU_RUNTIME_OTHER_LACKS_EXEC;
-    uint32_t no_network =
-        is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_NETWORK : MU_RUNTIME_OTHER_LACKS_NETWORK;
+    uint32_t no_exec = plug_app_is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_EXEC
+                                               : MU_RUNTIME_OTHER_LACKS_EXEC;
+    uint32_t no_network = plug_app_is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_NETWORK
+                                                  : MU_RUNTIME_OTHER_LACKS_NETWORK;
     if ((runtimes & no_exec) != 0 && needs_exec(app)) {
         return "COMMAND checks";
     }
@@ -161,7 +135,7 @@ static bool is_tied(const struct match_request *in)
 static bool yields(const struct match_request *in, struct match_result *out)
 {
     bool is_fallback = plug_is_fallback(in->runtimes);
-    if (is_tied(in) || !(is_fallback || has_unconfirmed_image(in->app))) {
+    if (is_tied(in) || !(is_fallback || plug_has_unconfirmed_image(in->app))) {
         return false;
     }
     struct engine_search s = {.in = in};
@@ -193,7 +167,7 @@ static bool yields(const struct match_request *in, struct match_result *out)
 static bool native_bars(const struct match_request *in, struct match_result *out)
 {
     MU_AUTO_BUF(setting, 4096);
-    out->needs_engine = needs_engine(in->app, &setting);
+    out->needs_engine = plug_app_needs_engine(in->app, &setting);
     if (out->needs_engine) {
         (void)snprintf(out->text, sizeof(out->text),
                        "%.200s needs Docker, and %.60s is a native host",
@@ -248,9 +222,10 @@ void runtime_put_key(const struct mu_app *app, struct mu_buf *out)
 {
     (void)mu_buf_printf(out, " %x%s", (unsigned)fatal_lacks(app),
                         needs_exec(app) ? " exec" : "");
-    if (is_docker(app)) {
+    if (plug_app_is_docker(app)) {
         (void)mu_buf_puts(out, " (");
-        (void)needs_engine(app, out);
-        (void)mu_buf_printf(out, ") %s", has_unconfirmed_image(app) ? app->image : "");
+        (void)plug_app_needs_engine(app, out);
+        (void)mu_buf_printf(out, ") %s",
+                            plug_has_unconfirmed_image(app) ? app->image : "");
     }
 }

@@ -75,5 +75,19 @@ def all_masters_are_shown_and_one_that_is_missing_is_noticed():
         wait_shown(away=[leader])
 
 
+def the_status_says_when_the_plugins_of_masters_differ():
+    c = HaCluster(masters=2, agents=1, docker="")
+    with c:
+        def differences():
+            return [text for text in c.get("/muster/status").get("advice", []) if "muster plugin list" in text]
+        wait(lambda: all("plugins" in m for m in c.get("/muster/plugins")["masters"]), "the leader knows the standby's plugins")
+        check(not differences(), "equal masters need no advice", differences())
+        standby = c.standbys()[0]
+        standby.stop()
+        standby.args.append("--no-alerts")
+        standby.start()
+        check("lacks extension_alerts" in wait(differences, "the status has advice")[0], "it names the plugin", differences())
+
+
 if __name__ == "__main__":
-    main(each_master_answers_for_the_leader, all_masters_are_shown_and_one_that_is_missing_is_noticed)
+    main(each_master_answers_for_the_leader, all_masters_are_shown_and_one_that_is_missing_is_noticed, the_status_says_when_the_plugins_of_masters_differ)

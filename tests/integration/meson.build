@@ -213,6 +213,7 @@ scripts = [
     ['grafana', 300, 'root long'],
     ['engine_test', 400, 'root docker'],
     ['full_hosts', 300, 'root docker'],
+    ['runtime_switch', 300, 'root docker'],
     ['running_out', 600, 'root docker zookeeper'],
     ['scheduler', 300, 'root'],
     ['rollbacks', 300, 'root'],

@@ -21,6 +21,7 @@ struct mst {
     struct mst_changes *changes;         /* master/changes.c; NULL while unused */
     struct mst_history *history;         /* master/history.c; NULL: no app scheduler */
     struct mst_tallies *tallies;         /* master/tallies.c; NULL: no app scheduler */
+    struct mst_plugins *plugins;         /* master/plugins.c; NULL: no master */
     struct mst_last_output *last_output; /* releases/last_output.c; may be NULL */
     struct plug_pieces *long_answers;    /* answers being sent in pieces */
     struct mst_upload *upload;           /* backup/backup.c; NULL: none */

@@ -16,6 +16,7 @@
 #include "master/changes.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "master/plugins.h"
 #include "master/status.h"
 #include "master/survey.h"
 #include "master/tallies.h"
@@ -60,6 +61,7 @@ static int muster_start(void *instance, struct mu_error *err)
     if (rc == 0) {
         mst_history_start(m);
         mst_tallies_start(m);
+        mst_plugins_start(m);
         mst_last_output_start(m);
     }
     return rc;
@@ -78,6 +80,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     mst_last_output_stop(m);
     plug_pieces_stop(&m->long_answers);
     mst_tallies_stop(m);
+    mst_plugins_stop(m);
     mst_restore_stop(m);
     mst_transfers_stop(m);
     mst_exec_stop(m);
@@ -88,6 +91,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
 static void muster_destroy(void *instance)
 {
     mst_openapi_release(instance);
+    mst_plugins_release(instance);
     free(instance);
 }
 

@@ -23,8 +23,10 @@
 #include "master/nodes.h"
 #include "master/operator.h"
 #include "master/orphans.h"
+#include "master/plugins.h"
 #include "master/quotas.h"
 #include "master/rebalance.h"
+#include "master/runtime_switch.h"
 #include "master/status.h"
 #include "master/task.h"
 #include "master/tasks.h"
@@ -47,6 +49,9 @@ static const struct endpoint metrics_of_master = {
 static const struct endpoint directions = {"GET", "/muster/directions", mst_on_directions,
                                            MU_ACTION_REGISTER_AGENTS};
 
+static const struct endpoint own_plugins = {
+    "GET", "/muster/own-plugins", mst_on_own_plugins, MU_ACTION_REGISTER_MASTERS};
+
 static const struct endpoint of_master[] = {
     {"GET", "/muster/status", mst_on_status, MU_ACTION_READ},
     {"GET", "/muster/schema", mst_on_schema, MU_ACTION_READ},
@@ -59,6 +64,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/history", mst_on_history, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/nodes", mst_on_nodes, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}", mst_on_node, MU_ACTION_READ},
+    {"GET", "/muster/nodes/{id}/switch", mst_on_runtime_switch, MU_ACTION_CHANGE},
+    {"GET", "/muster/plugins", mst_on_plugins, MU_ACTION_READ},
     {"POST", "/muster/nodes/{id}/vacate", mst_on_vacate, MU_ACTION_CHANGE},
     {"GET", "/muster/nodes/{id}/reboot", mst_on_node_reboot, MU_ACTION_CHANGE},
     {"POST", "/muster/nodes/{id}/reboot", mst_on_node_reboot, MU_ACTION_CHANGE},
@@ -96,6 +103,8 @@ static const struct endpoint of_master[] = {
     {"POST", "/muster/tasks/{task}/{rest...}", mst_on_task_rest,
      MU_ACTION_RUN_IN_CONTAINERS},
     {"GET", "/muster/nodes/{id}/agent/state", mst_on_node_rest, MU_ACTION_READ},
+    {"GET", "/muster/nodes/{id}/agent/muster/own-plugins", mst_on_node_rest,
+     MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}/agent/muster/usage", mst_on_node_rest, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}/agent/metrics/prometheus", mst_on_node_rest,
      MU_ACTION_GET_ENDPOINTS},
@@ -120,6 +129,7 @@ static const struct endpoint of_agent[] = {
     {"POST", "/muster/tasks/{task}/copy", mst_on_container_files,
      MU_ACTION_RUN_IN_CONTAINERS},
     {"GET", "/muster/tasks/{task}/usage", mst_on_task_usage, MU_ACTION_VIEW_TASKS},
+    {"GET", "/muster/own-plugins", mst_on_own_plugins, MU_ACTION_READ},
     {"GET", "/muster/usage", mst_on_usage, MU_ACTION_READ},
     {"GET", "/muster/reboot", mst_on_boot, MU_ACTION_READ},
     {"POST", "/muster/reboot", mst_on_reboot, MU_ACTION_CHANGE},
@@ -170,6 +180,7 @@ int mst_routes_add(struct mst *m, struct mu_error *err)
     if ((m->roles & MU_ROLE_MASTER) != 0) {
         rc = add_metrics_of_master(m, "master", err);
         rc = rc < 0 ? rc : add_all(m, "master", &directions, 1, err);
+        rc = rc < 0 ? rc : add_all(m, "master", &own_plugins, 1, err);
         rc = rc < 0 ? rc : add_all(m, "master", of_master, PLUG_COUNT_OF(of_master), err);
     }
     if (rc == 0 && (m->roles & MU_ROLE_SCHEDULER) != 0) {

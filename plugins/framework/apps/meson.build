@@ -78,6 +78,7 @@ scheduler_sources = files(
     'machine/homes/single.c',
     'machine/hosts/every_host.c',
     'machine/hosts/hosts.c',
+    'machine/hosts/request.c',
     'machine/hosts/room.c',
     'machine/hosts/slots.c',
     'machine/invariants.c',

@@ -553,6 +553,11 @@ static const struct {
     {"/muster/nodes", {"/muster/nodes"}},
     {"/muster/nodes/{id}", {"/muster/nodes/S0"}},
     {"/muster/nodes/{id}/reboot", {"/muster/nodes/S0/reboot"}},
+    {"/muster/nodes/{id}/switch", {NULL}}, /* for administrators, like /muster/backup */
+    {"/muster/plugins", {"/muster/plugins"}},
+    {"/muster/own-plugins", {"/muster/own-plugins"}},
+    {"/muster/nodes/{id}/agent/muster/own-plugins",
+     {"/muster/nodes/S0/agent/muster/own-plugins"}},
     {"/muster/tasks", {"/muster/tasks", "/muster/tasks?ended=true&node=S0"}},
     {"/muster/tasks/{task}", {"/muster/tasks/team-a_web" UUID}},
     {"/muster/frameworks", {"/muster/frameworks"}},

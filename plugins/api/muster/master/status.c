@@ -24,6 +24,7 @@
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
+#include "master/plugins.h"
 #include "master/survey.h"
 #include "outages/outages.h"
 #include "peers/seats.h"
@@ -891,6 +892,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     mst_array_write(&s.named_apps, &o.w, "problem_apps");
     mst_array_drop(&s.named_apps);
     mst_exposure_advise(&s.viewer, &s.advice);
+    mst_plugins_advise(m, &s.advice);
     write_remarks(&o.w, "advice", &s.advice);
     write_remarks(&o.w, "notes", &s.notes);
     mst_outages_add_causes(s.outages, &s.causes);

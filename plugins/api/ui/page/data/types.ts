@@ -606,6 +606,31 @@ export interface NodePage extends Node {
   task_list: TaskRow[]; // One page of tasks.
 }
 
+export interface RuntimeSwitch {
+  obstacles: {
+    name: string; // ID of the app or job, or of another framework's task.
+    kind: "setting" | "image" | "anonymous_volume"; // A setting that needs Docker, an image that no registry has confirmed, or an anonymous volume with data, which ends with its container.
+    what: string; // The setting, the image, or the volume's path.
+  }[]; // Findings about the apps and tasks on the host.
+}
+
+export interface LoadedPlugin {
+  name: string; // Kind and name, such as `election_zk`.
+  version: string; // Version of the plugin.
+}
+
+export interface OwnPlugins {
+  plugins: LoadedPlugin[]; // Loaded plugins.
+}
+
+export interface MasterPlugins {
+  masters: {
+    hostname?: string; // Host name.
+    port: number; // Mesos port.
+    plugins?: LoadedPlugin[]; // Missing if the master is away, has not responded yet, or is older than 0.6.0.
+  }[]; // All masters. The leader comes first.
+}
+
 export interface Boot {
   boot_id: string; // Kernel boot ID, which changes with each reboot.
   allowed: boolean; // The agent has `--allow_reboot`.

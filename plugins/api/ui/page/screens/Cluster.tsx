@@ -122,6 +122,7 @@ function HostCard({ node }: { node: Node }) {
     <Link to={toNode(node.id)} className="card host">
       <Status tone={NODE_WORDS[node.status]?.[0] ?? "off"}><b>{node.hostname}</b></Status>
       <div className="why">{node.why ?? count(node.tasks, "task")}{offered !== "" && `, ${offered} offered`}</div>
+      {node.runtimes && <div className="why">Runtimes: {node.runtimes.join(", ")}</div>}
       <NodeMeters node={node} />
     </Link>
   );

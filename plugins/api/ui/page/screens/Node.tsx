@@ -86,6 +86,7 @@ export function Node({ id }: { id: string }) {
     ["Offered to frameworks", amountsText(node.offered ?? {}) || "nothing at the moment"],
     ["Address", `${node.ip ?? ""}:${node.port ?? ""}`],
     ["Version", node.version ?? ""],
+    ["Runtimes", node.runtimes?.join(", ") ?? ""],
     ["Capacity", amountsText(node.total)],
     ["Reserved", amountsText(node.reserved)],
     ["Free memory", node.mem_available === undefined ? "" : size(node.mem_available)],

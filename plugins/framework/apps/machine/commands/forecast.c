@@ -16,6 +16,7 @@
 #include "machine/holdups.h"
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
+#include "machine/hosts/request.h"
 #include "machine/machine.h"
 #include "machine/releases/before.h"
 #include "machine/states.h"

@@ -11,6 +11,7 @@
 #include "machine/homes/fit.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/rows.h"
+#include "machine/hosts/request.h"
 #include "machine/hosts/room.h"
 #include "machine/machine.h"
 

@@ -6,7 +6,6 @@
 
 #include "base/omap.h"
 #include "domain/message.h"
-#include "launch/matcher.h"
 
 struct scheduler;
 
@@ -24,11 +23,6 @@ struct hosts {
     int64_t early_version_ms;
     bool is_complete; /* the master has reported all agents, and awaits no more */
 };
-
-/* Return a request to match def with all resources of `agent`, and no other instances. */
-struct match_request hosts_request(const struct scheduler *s,
-                                   const struct mu_app *def,
-                                   const struct mu_offer *agent);
 
 /* Handle HOST_STATE. One without a host says that all agents are back. */
 void hosts_on_message(struct scheduler *s, const struct mu_msg *m);

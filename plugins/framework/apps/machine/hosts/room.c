@@ -5,6 +5,7 @@
 
 #include "launch/matcher.h"
 #include "machine/hosts/hosts.h"
+#include "machine/hosts/request.h"
 #include "machine/machine.h"
 #include "machine/moves/leaving.h"
 

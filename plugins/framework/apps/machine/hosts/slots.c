@@ -7,6 +7,7 @@
 #include "domain/app/app.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"
+#include "machine/hosts/request.h"
 #include "machine/machine.h"
 
 static bool meets_constraints(const struct known_host *h, const struct mu_app *def)

@@ -28,6 +28,7 @@
 #include "machine/homes/lending.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/resize.h"
+#include "machine/hosts/request.h"
 #include "machine/launch/launches.h"
 #include "machine/launch/needs.h"
 #include "machine/launch/offers.h"

@@ -20,7 +20,7 @@
 #include "machine/homes/resize.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/restore.h"
-#include "machine/hosts/hosts.h"
+#include "machine/hosts/request.h"
 #include "machine/launch/launches.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"

@@ -1,0 +1,13 @@
+/* A view of the plugins that this process has loaded. It is no part of the stable ABI. */
+#ifndef PLUG_PLUGIN_VIEW_H
+#define PLUG_PLUGIN_VIEW_H
+
+/* A number that enum mu_query_type leaves free. */
+enum { PLUG_Q_PLUGINS = 58 };
+
+/* The strings are never NULL. A plugin with two instances has two rows. */
+struct plug_plugin_row {
+    const char *kind, *name, *version;
+};
+
+#endif

@@ -1,0 +1,135 @@
+"""A cluster of a Docker host and a native host, a switch in both directions, and what users see of runtimes and plugins. Needs root and with-dockerd."""
+import contextlib
+import json
+import subprocess
+
+import cluster
+from cluster import DOCKER_SOCKET, MUSTER, Cluster, Process, check, free_ports, wait
+from placement import wait_reason
+from registry import Registry, busybox, save_image
+
+# Each start appends a line to the volume, and prints all lines.
+COUNT = "echo start >>/data/starts; echo $(wc -l </data/starts) starts; exec sleep 1000"
+VOLUME = [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}, {"containerPath": "/data", "hostPath": "data", "mode": "RW"}]
+
+
+def muster(c, *words):
+    done = subprocess.run([MUSTER, f"--master=127.0.0.1:{c.port}", *words], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120)
+    return done.returncode, done.stdout + done.stderr
+
+
+def containers_of(task):
+    return [one for one in docker("ps", "-q").split() if task["id"] in docker("inspect", one)]
+
+
+def docker(*words):
+    return subprocess.run(["docker", f"--host=unix://{DOCKER_SOCKET}", *words], capture_output=True, text=True, check=True).stdout
+
+
+def node(c, host):
+    return next((n for n in c.get("/muster/nodes")["nodes"] if n["hostname"] == host), {})
+
+
+def restart(agent, containerizers, *more):
+    agent.stop()
+    agent.args = [a for a in agent.args if not a.startswith(("--containerizers=", "--docker_socket=", "--declare_ended="))] + [f"--containerizers={containerizers}", *more]
+    if "docker" in containerizers:
+        agent.args.append(f"--docker_socket={DOCKER_SOCKET}")
+    agent.start()
+
+
+def become(c, agent, host, containerizers, *more):
+    restart(agent, containerizers, *more)
+    wait(lambda: node(c, host).get("runtimes") == containerizers.split(","), f"{host} has {containerizers}")
+
+
+@contextlib.contextmanager
+def docker_host():
+    """The cluster, its agent on the host "engine", and a function that creates an app of the type DOCKER."""
+    c = Cluster(two_processes=True)
+    agent = c.processes[1]
+    agent.args = [a.replace("--hostname=127.0.0.1", "--hostname=engine") for a in agent.args]
+    with Registry(has_password=False) as registry, c:
+        save_image(f"{c.dir}/image.tar", [busybox()])
+        image = registry.push(f"{c.dir}/image.tar", "tool:1")
+
+        def create(name, cmd="exec sleep 1000", volumes=(), parameters=(), **more):
+            container = {"type": "DOCKER", "volumes": list(volumes), "docker": {"image": image, "parameters": list(parameters)}}
+            c.accepted("POST", "/v2/apps", {"id": name, "cmd": cmd, "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "container": container, **more})
+        try:
+            yield c, agent, create
+        finally:
+            for one in docker("ps", "-aq").split():
+                docker("rm", "-f", one)
+
+
+def a_mesos_host_yields_and_a_native_host_is_an_equal():
+    with docker_host() as (c, engine, create):
+        port, = free_ports(1)
+        other = Process(["agent", f"--port={port}", f"--master=127.0.0.1:{c.port}", f"--work_dir={c.dir}/other", "--ip=127.0.0.1", "--hostname=other",
+                         f"--cgroups_root={c.dir.name}/other", "--resources=cpus:8;mem:4096;disk:1000", "--containerizers=mesos"], c.dir / "other.log")
+        c.processes.append(other.start())
+        wait(lambda: node(c, "other").get("docker_tasks") == "fallback", "the second host runs Docker's tasks natively")
+        create("pinned", constraints=[["hostname", "LIKE", "other"]])
+        pinned = c.wait_running("pinned", 1)
+        create("logged", constraints=[["hostname", "LIKE", "other"]], parameters=[{"key": "log-driver", "value": "journald"}])
+        wait_reason(c, "/logged", "log-driver")
+
+        # A new leader knows the host with Docker only from its registry.
+        engine.stop()
+        c.processes[0].stop()
+        c.processes[0].start()
+        wait(lambda: "other" in muster(c, "node", "list")[1] and node(c, "other").get("status") == "active", "the new leader has the second host")
+        create("free")
+        wait_reason(c, "/free", "engine (away)")
+
+        become(c, other, "other", "native")
+        check(c.wait_running("free", 1)[0]["host"] == "other", "an equal takes the task")
+        check([t["id"] for t in c.running("pinned")] == [pinned[0]["id"]], "the other spelling keeps the task")
+        listed = json.loads(muster(c, "plugin", "list", "--json")[1])
+        names = {p["hostname"]: [one["name"] for one in p.get("plugins", [])] for p in listed["masters"] + listed["agents"]}
+        check("framework_apps" in names["127.0.0.1"] and "containerizer_mesos" in names["other"] and names["engine"] == [], "each process lists its plugins", names)
+
+
+def a_host_switches_in_both_directions_with_its_volume():
+    with docker_host() as (c, agent, create):
+        def starts(count, is_in_docker):
+            task, = c.wait_running("db", 1)
+            wait(lambda: f"{count} starts" in muster(c, "logs", "db")[1], f"the volume has seen {count} starts")
+            check(bool(containers_of(task)) == is_in_docker, "the task is in the host's runtime", task)
+            c.wait_quiet()
+            return task
+
+        def switch(runtime, containerizers):
+            status, said = muster(c, "node", "switch", "engine", runtime, "--deadline=1s")
+            check(status == 0, "the host is drained", said)
+            become(c, agent, "engine", containerizers)
+            check(muster(c, "node", "undrain", "engine")[0] == 0, "the host takes tasks")
+
+        create("db", COUNT, VOLUME)
+        create("cache", parameters=[{"key": "mount", "value": "type=volume,source=kept,target=/kept"}])
+        c.wait_running("cache", 1)
+        first = starts(1, True)
+        status, said = muster(c, "node", "switch", "engine", "native")
+        check(status != 0 and "/cache cannot follow" in said and "/db" not in said and node(c, "engine")["status"] == "active", "the switch stops before the drain", said)
+        c.accepted("DELETE", "/v2/apps/cache")
+        c.wait_gone("cache")
+        check(c.running("db")[0]["id"] == first["id"], "the refused switch has stopped nothing")
+        switch("native", "native")
+        starts(2, False)
+        switch("docker", "docker,mesos")
+        last = starts(3, True)
+
+        # Without a drain, the agent starts only when the container has ended and the operator says so.
+        for flags, words in ([], "--declare_ended=docker"), (["--declare_ended=docker"], "still has the process"):
+            restart(agent, "native", *flags)
+            check(agent.popen.wait(60) != 0, "the agent refuses to start")
+            check(any(words in line and last["id"] in line for line in agent.log.read_text().splitlines()), "the error names the task and the way out", words)
+        docker("rm", "-f", *containers_of(last))
+        become(c, agent, "engine", "native", "--declare_ended=docker")
+        wait(lambda: [t for t in c.running("db") if t["id"] != last["id"]], "the task is replaced")
+        starts(4, False)
+
+
+if __name__ == "__main__":
+    cluster.main(a_mesos_host_yields_and_a_native_host_is_an_equal, a_host_switches_in_both_directions_with_its_volume)
