@@ -1,6 +1,7 @@
 """A cluster of a Docker host and a native host, a switch in both directions, and what users see of runtimes and plugins. Needs root and with-dockerd."""
 import contextlib
 import json
+import os
 import subprocess
 
 import cluster
@@ -14,7 +15,8 @@ VOLUME = [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}, {
 
 
 def muster(c, *words):
-    done = subprocess.run([MUSTER, f"--master=127.0.0.1:{c.port}", *words], capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120)
+    done = subprocess.run([MUSTER, *words], env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{c.api}"},
+                          capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -95,7 +97,7 @@ def a_host_switches_in_both_directions_with_its_volume():
     with docker_host() as (c, agent, create):
         def starts(count, is_in_docker):
             task, = c.wait_running("db", 1)
-            wait(lambda: f"{count} starts" in muster(c, "logs", "db")[1], f"the volume has seen {count} starts")
+            wait(lambda: f"{count} starts" in muster(c, "app", "logs", "db")[1], f"the volume has seen {count} starts")
             check(bool(containers_of(task)) == is_in_docker, "the task is in the host's runtime", task)
             c.wait_quiet()
             return task
