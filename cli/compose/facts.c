@@ -227,6 +227,27 @@ static void search_image_of_service(struct cmp_choice *c,
     }
 }
 
+/* Returns true if the service gets an image of this machine instead of the named one. */
+static bool adopt_local_image(struct cmp_choice *c,
+                              struct cmp_apps *all,
+                              struct cmp_app *a,
+                              const struct image_search *q)
+{
+    const struct cmp_app *owner = a->original != NULL ? a->original : a;
+    const struct cli_found_image found = {.facts = q->facts, .is_refused = q->is_refused};
+    json_auto_t *wish = json_pack("{s:s++, s:b, s:s}", "path", all->group, "/",
+                                  owner->name, "isJob", owner->is_job, "local", q->image);
+    json_auto_t *image = NULL;
+    if (c->images != NULL && c->status == CLI_DONE) {
+        c->status = cli_images_adopt(c->s, c->images, wish, &found, &image);
+    }
+    if (image != NULL) {
+        (void)json_object_set(a->docker, "image", json_object_get(image, "name"));
+        a->image_facts = json_object_get(image, "facts"); /* c->images owns them */
+    }
+    return image != NULL;
+}
+
 static void take_search_result(struct cmp_choice *c,
                                struct cmp_apps *all,
                                struct cmp_app *a,
@@ -234,6 +255,9 @@ static void take_search_result(struct cmp_choice *c,
 {
     if (a->is_job) {
         search_image_of_service(c, all, q);
+    }
+    if (adopt_local_image(c, all, a, q)) {
+        return;
     }
     if (!all->is_private) {
         a->volume_facts = q->facts;

@@ -328,6 +328,66 @@ int cli_images_prefers_build(struct cli_session *s,
     return status;
 }
 
+static const char *digits_of_id(const json_t *image)
+{
+    const char *id = cli_text(image, "id"), *colon = strchr(id, ':');
+    return colon != NULL ? colon + 1 : id;
+}
+
+/* `is_deployed`: the stored definition names the image. It is then replaced only if it
+ * cannot start again, so that neither a new native host nor an outage of the registry
+ * restarts a service. */
+static bool
+must_push(const struct cli_found_image *found, const json_t *local, bool is_deployed)
+{
+    if (found->facts != NULL) {
+        return !is_deployed &&
+               strcmp(digits_of_id(found->facts), digits_of_id(local)) == 0;
+    }
+    /* containerd's store also has digests for images that no registry has. */
+    bool is_unpublished = json_array_size(json_object_get(local, "digests")) == 0;
+    return is_deployed ? found->is_refused && is_unpublished
+                       : found->is_refused || is_unpublished;
+}
+
+int cli_images_adopt(struct cli_session *s,
+                     struct cli_images *all,
+                     const json_t *wish,
+                     const struct cli_found_image *found,
+                     json_t **out)
+{
+    const char *tag = cli_text(wish, "local");
+    *out = NULL;
+    if (strchr(tag, '@') != NULL ||
+        (found->facts != NULL && (json_object_get(found->facts, "digests") != NULL ||
+                                  json_object_get(found->facts, "id") == NULL))) {
+        return CLI_DONE;
+    }
+    if (all->cluster == NULL) {
+        all->cluster = cli_peek_json(s, "/muster/images");
+    }
+    if (!json_is_true(json_object_get(all->cluster, "has_native_hosts"))) {
+        return CLI_DONE;
+    }
+    begin_images(all);
+    struct cli_build_choice choice = {.local = json_object_get(all->local, tag)};
+    choice.is_repeated = choice.local != NULL;
+    if (!choice.is_repeated && (choice.local = cli_builder_find(s, tag)) != NULL) {
+        (void)json_object_set_new_nocheck(all->local, tag, choice.local);
+    }
+    mu_auto_free char *stored = NULL;
+    int status = choice.local != NULL ? cli_images_stored(s, wish, &stored) : CLI_DONE;
+    if (status != CLI_DONE || choice.local == NULL ||
+        !must_push(found, choice.local, strcmp(stored, tag) == 0)) {
+        return status;
+    }
+    if (!plug_image_is_pushed(stored)) {
+        cli_hint(s, "Native hosts cannot pull %s, so %s gets the image of this machine.",
+                 tag, cli_text(wish, "path"));
+    }
+    return name_chosen_image(s, all, wish, &choice, out);
+}
+
 int cli_images_pack(struct cli_session *s,
                     struct cli_images *all,
                     const struct cli_scans *scans,

@@ -54,6 +54,20 @@ int cli_images_prefers_build(struct cli_session *s,
                              const char *stored,
                              bool *out);
 
+/* What a search on the hosts has found for an image name. */
+struct cli_found_image {
+    const json_t *facts; /* NULL: no host has the image */
+    bool is_refused;     /* a host has failed to pull it */
+};
+/* A native host cannot use an image from this machine's engine, not even if it runs on
+ * this machine. So such an image is pushed. `wish` has a "path", "isJob" and "local".
+ * *out is as for cli_images_get(), or NULL if the definition keeps the image's name. */
+int cli_images_adopt(struct cli_session *s,
+                     struct cli_images *all,
+                     const json_t *wish,
+                     const struct cli_found_image *found,
+                     json_t **out);
+
 /* *out gets the result of cli_pack_write(), which `all` owns. It is NULL if the masters
  * have no image store. */
 int cli_images_pack(struct cli_session *s,

@@ -41,6 +41,7 @@ scripts = [
     ['compose_stored', 600, 'root docker'],
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
+    ['native_deploys', 300, 'root docker'],
     ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],

@@ -13,13 +13,14 @@ struct census {
     void *instance;
     struct plug_platform own, others[PLATFORMS_MAX];
     size_t other_count;
-    bool has_own, has_unknown;
+    bool has_own, has_unknown, has_native;
 };
 
 static void count_agent(void *arg, const void *row)
 {
     struct census *c = arg;
     const struct mu_agent_row *agent = row;
+    c->has_native = c->has_native || (agent->runtimes & MU_RUNTIME_NATIVE) != 0;
     if (!agent->connected) {
         return;
     }
@@ -65,4 +66,5 @@ void img_write_platforms(const struct img_env *env, struct mu_jw *w)
     }
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "platforms_known", has_agents && !c.has_unknown);
+    mu_jw_kv_bool(w, "has_native_hosts", c.has_native);
 }

@@ -19,6 +19,7 @@
 #include "rights/identities.h"
 #include "rights/walls.h"
 #include "views/absence.h"
+#include "views/runtimes.h"
 
 enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
 
@@ -76,7 +77,7 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
 
 struct agent_choice {
     int64_t now_ms;
-    struct mu_strings usable;
+    struct mu_strings with_engine, others; /* the usable agents */
     bool is_incomplete; /* an agent is about to reconnect to a new leader */
 };
 
@@ -85,7 +86,8 @@ static void add_usable_agent(void *arg, const void *row)
     struct agent_choice *c = arg;
     const struct mu_agent_row *a = row;
     if (a->connected && a->active && a->silence == MU_SILENCE_NONE) {
-        mu_strings_add(&c->usable, a->id);
+        mu_strings_add(plug_has_engine(a->runtimes) ? &c->with_engine : &c->others,
+                       a->id);
     }
     c->is_incomplete |= plug_is_rejoining(a, c->now_ms);
 }
@@ -93,6 +95,26 @@ static void add_usable_agent(void *arg, const void *row)
 static int compare_agent_ids(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Hosts may have different images under one tag. With a fixed order, the same host
+ * answers each time. Engines come first: one may have its own certificates or mirrors for
+ * a registry, and the first refusal of a pull ends the client's search. */
+static struct mu_strings take_ordered_agents(struct agent_choice *c)
+{
+    struct mu_strings all = {0};
+    struct mu_strings *groups[] = {&c->with_engine, &c->others};
+    for (size_t g = 0; g < PLUG_COUNT_OF(groups); g++) {
+        struct mu_strings *ids = groups[g];
+        if (ids->count > 1) {
+            qsort((void *)ids->v, ids->count, sizeof(*ids->v), compare_agent_ids);
+        }
+        for (size_t i = 0; i < ids->count; i++) {
+            mu_strings_add(&all, ids->v[i]);
+        }
+        mu_strings_release(ids);
+    }
+    return all;
 }
 
 /* Give the agent the credentials of the app's project for this one pull. Returns false
@@ -141,7 +163,7 @@ void mst_on_image_facts(void *arg,
     }
     struct agent_choice choice = {.now_ms = m->host->wall_ms(m->host)};
     (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &choice);
-    struct mu_strings agents = choice.usable;
+    struct mu_strings agents = take_ordered_agents(&choice);
     if (choice.is_incomplete && !wish.may_pull && !wish.is_fresh) {
         /* The client would miss the host that has the image, and download it again. */
         mst_refuse(m, x, 202, "The new leader is still waiting for its agents.");
@@ -149,9 +171,6 @@ void mst_on_image_facts(void *arg,
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "%zu agents are connected.",
                       agents.count);
     } else {
-        /* Hosts may have different images under one tag. With a fixed order, the same
-         * host answers each time. */
-        qsort((void *)agents.v, agents.count, sizeof(*agents.v), compare_agent_ids);
         const struct plug_identities ids = plug_identities_find(m->host);
         if (ids.calls != NULL) {
             ids.calls->grant_image(ids.instance, agents.v[wish.host], wish.image);

@@ -277,6 +277,9 @@ char *dkr_recode_facts(const char *name, const char *text, size_t len)
                   "healthcheck", check, "exposed_ports",
                   keys_of(json_object_get(config, "ExposedPorts")), "user",
                   text_of(config, "User"), "built", is_built_as(root, name));
+    if (text_of(root, "Id")[0] != '\0') {
+        (void)json_object_set(facts, "id", json_object_get(root, "Id"));
+    }
     const char *system = text_of(root, "Os"), *processor = text_of(root, "Architecture");
     if (system[0] != '\0' && processor[0] != '\0') {
         (void)json_object_set_new(facts, "platform",

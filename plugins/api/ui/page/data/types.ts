@@ -797,6 +797,7 @@ export interface ImageFacts {
   exposed_ports: string[]; // Exposed ports, such as `80/tcp`.
   user: string; // Default user of the image.
   healthcheck: Record<string, unknown> | null; // The image's `HEALTHCHECK`, in Docker's format.
+  id?: string; // ID of the image in the host's Docker engine.
   built: boolean; // Whether `muster apply` built the image on that host.
   platform?: string; // Platform of the image, such as `linux/amd64`.
   digests?: string[]; // Repository digests of the image.
