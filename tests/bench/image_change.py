@@ -33,13 +33,14 @@ def run_image(c, name, image, store):
 
 def run(table, quick):
     size_mb = 50 if quick else 500
-    base = [("gzip", busybox()), ("gzip", [entry(f"lib/{i // 100}/{i}", os.urandom(MB // 20)) for i in range(size_mb * 20)])]
+    # Random data does not shrink, and packing it again for each image would take minutes.
+    base = [("gzip", busybox()), ("plain", [entry(f"lib/{i // 100}/{i}", os.urandom(MB // 20)) for i in range(size_mb * 20)])]
     with Registry(has_password=False) as r, cluster.Cluster(["--containerizers=docker"]) as docker, cluster.Cluster(["--containerizers=mesos"], docker="") as native:
         hosts = {docker: pathlib.Path(subprocess.check_output(["docker", "info", "--format", "{{.DockerRootDir}}"], text=True).strip()),
                  native: native.dir / "work" / "images"}
         hosts[native].mkdir(exist_ok=True)
         results = {c: [] for c in hosts}
-        for n in range(2 if quick else 6):
+        for n in range(2 if quick else 4):
             archive = save_oci(r.dir / "image.tar", {"app:1": [*base, ("gzip", [entry("code", os.urandom(MB))])]})
             image = r.push(archive, f"app:{n}", "--preserve-digests", form="oci-archive")
             for c, store in hosts.items():
