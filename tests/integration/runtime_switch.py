@@ -76,17 +76,25 @@ def a_mesos_host_yields_and_a_native_host_is_an_equal():
         pinned = c.wait_running("pinned", 1)
         create("logged", constraints=[["hostname", "LIKE", "other"]], parameters=[{"key": "log-driver", "value": "journald"}])
         wait_reason(c, "/logged", "log-driver")
+        logged = c.app("logged")
+        (c.dir / "again.json").write_text(json.dumps({"id": "again", **{key: logged[key] for key in ("cmd", "cpus", "mem", "constraints", "container")}}))
+        said = muster(c, "diff", "-f", f"{c.dir}/again.json")[1]
+        check("log-driver=journald" in said and "native host" in said, "a dry run names the setting", said)
+        create("each", everyHost=True)
+        check(c.wait_running("each", 1)[0]["host"] == "engine" and c.app("each")["instances"] == 1, "only the host with Docker has a slot", c.app("each"))
 
         # A new leader knows the host with Docker only from its registry.
         engine.stop()
         c.processes[0].stop()
         c.processes[0].start()
-        wait(lambda: "other" in muster(c, "node", "list")[1] and node(c, "other").get("status") == "active", "the new leader has the second host")
+        wait(c.is_ready, "the new leader has the second host")
+        check(" mesos" in muster(c, "node", "list")[1], "the list of hosts shows runtimes")
         create("free")
         wait_reason(c, "/free", "engine (away)")
 
         become(c, other, "other", "native")
         check(c.wait_running("free", 1)[0]["host"] == "other", "an equal takes the task")
+        wait(lambda: "other" in [t["host"] for t in c.running("each")], "an equal has a slot")
         check([t["id"] for t in c.running("pinned")] == [pinned[0]["id"]], "the other spelling keeps the task")
         listed = json.loads(muster(c, "plugin", "list", "--json")[1])
         names = {p["hostname"]: [one["name"] for one in p.get("plugins", [])] for p in listed["masters"] + listed["agents"]}
