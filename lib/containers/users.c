@@ -130,7 +130,8 @@ static FILE *open_image_file(struct user_lookup *l, bool is_group)
     return text != NULL ? fmemopen(text, strlen(text), "r") : NULL;
 }
 
-/* Find a user by name or by number. Damaged lines are ignored. */
+/* Find a user by name or by number. Damaged lines are ignored, and so is the id -1: a
+ * process that switches to it stays root. */
 static bool find_image_user(struct user_lookup *l, const char *who, struct plug_user *out)
 {
     FILE *f = open_image_file(l, false);
@@ -140,7 +141,8 @@ static bool find_image_user(struct user_lookup *l, const char *who, struct plug_
     while (f != NULL && !is_found &&
            fgetpwent_r(f, &entry, l->image_entry, ENTRY_MAX, &e) == 0) {
         /* An entry whose name is a number must not redefine that number. */
-        is_found = is_id ? e->pw_uid == id : strcmp(e->pw_name, who) == 0;
+        is_found = (is_id ? e->pw_uid == id : strcmp(e->pw_name, who) == 0) &&
+                   e->pw_uid != (uid_t)-1 && e->pw_gid != (gid_t)-1;
     }
     if (is_found) {
         out->uid = e->pw_uid;
@@ -174,6 +176,9 @@ static bool find_image_groups(struct user_lookup *l, bool may_be_of_host)
     bool is_found = false;
     while (f != NULL && !is_found &&
            fgetgrent_r(f, &entry, l->image_entry, ENTRY_MAX, &e) == 0) {
+        if (e->gr_gid == (gid_t)-1) {
+            continue;
+        }
         is_found = l->group != NULL && strcmp(e->gr_name, l->group) == 0;
         if (is_found) {
             set_only_group(u, e->gr_gid);

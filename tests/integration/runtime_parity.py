@@ -69,17 +69,21 @@ def difference(docker, native):
     return " ".join(word for word in difflib.ndiff(docker.split(), native.split()) if word[0] in "-+") + " (-: Docker, +: native)"
 
 
-def a_program_sees_the_same():
-    (docker, _), (native, _) = both()
+def check_equal(docker, native, rows_of_tasks):
     wrong = [f"{key}: {difference(docker.get(key, ''), native.get(key, ''))}" for key in sorted({*docker, *native})
              if docker.get(key) != native.get(key) and key[0] not in ONLY_NATIVE]
-    for name, (*_, rows) in TASKS.items():
+    for name, rows in rows_of_tasks.items():
         for row, _, wanted in with_answers(rows):
             for place in ("command", "exec"):
                 answer = native.get((name, place, row))
                 if answer is None or wanted not in (None, answer):
                     wrong.append(f"{name, place, row}: {answer!r}, and not {wanted!r}")
     check(not wrong, "\n" + "\n".join(wrong))
+
+
+def a_program_sees_the_same():
+    (docker, _), (native, _) = both()
+    check_equal(docker, native, {name: rows for name, (*_, rows) in TASKS.items()})
 
 
 def the_same_system_calls_are_allowed():
@@ -121,7 +125,29 @@ def an_image_cannot_reach_the_host():
         # The first process is muster-container. The container can open that file, but it is a sealed copy.
         init = pathlib.Path(f"/proc/{first_process(task)}/status").read_text().split("PPid:")[1].split()[0]
         check(str(pathlib.Path(f"/proc/{init}/exe").readlink()).startswith("/memfd:"), "the container sees no file of the host")
+        # Root can change the mode of whatever it has open, so nothing of that may be shared.
+        for name in ("fd/0", "root/proc/keys"):
+            check(pathlib.Path(f"/proc/{init}/{name}").stat().st_dev != pathlib.Path("/dev/null").stat().st_dev, "/dev/null is the container's own", name)
+        pathlib.Path(f"/proc/{init}/exe").chmod(0)
+        wait(lambda: rows_of(run_beside(c, "links-docker", [("null", "rm -f /dev/null; echo removed", None)])), "a further program starts")
+        check(rows_of(run_beside(c, "links-docker", [("input", "cat; echo empty", None)])) == {"input": "empty"}, "a program starts without /dev/null")
+        c.add_image("minus", [*base, [entry("etc/passwd", data=b"app:x:4294967295:5000::/:/bin/sh\n")]], Cmd=["probe"], User="app")
+        check("'app' is not in" in refusal(c, "minus", "minus"), "the id -1 would leave the process root")
+
+
+def no_mount_hides_the_data_of_another():
+    with Both("native") as c:
+        data = c.dir / "data"
+        data.mkdir()
+        c.add_image("writer", layers(), Cmd=["sh", "-c", "echo kept >/data/file; echo ready; exec sleep 600"])
+
+        def start(name, key):
+            return refusal(c, name, "writer", docker={"image": "writer", "parameters": [{"key": key, "value": "/data/"}]},
+                           volumes=[{"containerPath": "/data", "hostPath": str(data), "mode": "RW"}])
+        check("two mounts" in start("tmpfs", "tmpfs"), "a tmpfs over a volume is refused")
+        check("it started" in start("anonymous", "volume"), "an anonymous volume yields")
+        check((data / "file").read_text() == "kept\n", "the data is in the host's directory")
 
 
 if __name__ == "__main__":
-    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host)
+    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another)

@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -175,8 +176,42 @@ static int fill_argv(const struct nat_spawn *s, struct child *c)
     }
     /* The helper gets no environment. It receives the task's environment in a frame
      * (helper/wire.h). */
-    c->helper = s->file != NULL ? s->file : s->helper;
+    c->helper = s->helper;
     return open("/dev/null", O_RDWR | O_CLOEXEC);
+}
+
+static int make_memory_file(void)
+{
+    enum { EXECUTABLE = 0x10 }; /* MFD_EXEC, since Linux 6.3 */
+    const unsigned flags = MFD_CLOEXEC | MFD_ALLOW_SEALING;
+    int fd = memfd_create("muster-container", flags | EXECUTABLE);
+    return fd >= 0 || errno != EINVAL ? fd : memfd_create("muster-container", flags);
+}
+
+bool nat_spawn_can_seal(void)
+{
+    int fd = make_memory_file();
+    plug_close(fd);
+    return fd >= 0;
+}
+
+/* Returns a descriptor above those that the child moves, or -1 with errno. */
+static int make_sealed_copy(const char *path)
+{
+    const int seals = F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SHRINK | F_SEAL_SEAL;
+    int from = open(path, O_RDONLY | O_CLOEXEC);
+    int copy = from < 0 ? -1 : make_memory_file();
+    ssize_t n = -1;
+    while (copy >= 0 && (n = sendfile(copy, from, NULL, 1 << 30)) > 0) {
+    }
+    int sealed = n == 0 && fcntl(copy, F_ADD_SEALS, seals) == 0
+                     ? fcntl(copy, F_DUPFD_CLOEXEC, FDS)
+                     : -1;
+    int err = errno;
+    plug_close(copy);
+    plug_close(from);
+    errno = err;
+    return sealed;
 }
 
 static struct child *map_child(void)
@@ -198,8 +233,16 @@ static pid_t spawn(struct nat_spawn *s, int socket_fd)
     for (size_t i = 0; i < NAT_SPAWN_FDS; i++) {
         c->fds[3 + i] = i < s->fd_count ? s->fds[i] : -1;
     }
-    pid_t pid = null >= 0 ? start_masked(s, c, group_fd) : -1;
+    char sealed_path[32];
+    int sealed = s->is_sealed && null >= 0 ? make_sealed_copy(s->helper) : -1;
+    if (sealed >= 0) {
+        (void)snprintf(sealed_path, sizeof(sealed_path), "/proc/self/fd/%d", sealed);
+        c->helper = sealed_path;
+    }
+    bool is_ready = null >= 0 && (sealed >= 0 || !s->is_sealed);
+    pid_t pid = is_ready ? start_masked(s, c, group_fd) : -1;
     int err = errno;
+    plug_close(sealed);
     plug_close(null);
     plug_close(group_fd);
     (void)munmap(c, sizeof(*c));

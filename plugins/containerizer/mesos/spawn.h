@@ -20,7 +20,9 @@
 
 struct nat_spawn {
     const char *helper, *mode, *id;
-    const char *file; /* executed in place of `helper`; may be NULL */
+    /* Execute a read-only copy in memory, because a container can reach the file through
+     * /proc/PID/exe. Each helper has its own copy, because no seal protects the mode. */
+    bool is_sealed;
     /* These become the helper's descriptors 3 and up. The caller still owns the
      * originals. */
     const int *fds;
@@ -39,6 +41,8 @@ struct nat_spawn {
 };
 
 int nat_spawn(struct nat_spawn *s, struct mu_error *err);
+/* Whether this host allows `is_sealed`. */
+bool nat_spawn_can_seal(void);
 /* Start a child that enters a cgroup through its file `members`, and ends. Returns 0, or
  * why the child could not enter. This blocks, but does not copy the process. */
 int nat_spawn_trial(const char *members);

@@ -19,6 +19,9 @@ if dep_cmocka.found() and 'containerizer_mesos' in plugin_targets
     exe = executable('test_in_image', 'test_in_image.c', 'fake_images.c', include_directories: native_inc,
         link_with: [native_kit, native_lib], c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)
     test('native_kernel_in_image', exe, depends: muster_container, suite: ['unit', 'threads', 'root'], timeout: 120)
+    exe = executable('test_docker_type', 'test_docker_type.c', '../../../plugins/containerizer/mesos/helper/devices.c', '../../../plugins/containerizer/mesos/helper/seed.c',
+        include_directories: native_inc, link_with: native_lib, dependencies: test_dep)
+    test('native_docker_type', exe, suite: ['unit', 'root'], timeout: 60)
     bench = executable('bench_native', 'bench_native.c', include_directories: native_inc, link_with: [native_kit, native_lib],
         c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)
     benchmark('native', bench, depends: muster_container)

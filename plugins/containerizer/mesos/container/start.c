@@ -53,7 +53,7 @@ static void start(void *arg)
     if (rc < 0) {
         st->code =
             mu_fail(&st->err, rc, "write '%s/image': %s", st->state_dir, mu_strerror(rc));
-    } else if (st->spawn.file != NULL) { /* the nursery runs the host's file */
+    } else if (st->spawn.is_sealed) { /* the nursery runs the host's file */
         st->code = nat_spawn(&st->spawn, &st->err);
     } else {
         st->code = nat_nursery_spawn(&st->n->nursery, &st->spawn, &st->err);
@@ -118,7 +118,7 @@ static void on_started(void *arg)
 
 static void adapt_to_docker(struct nat_start *st, struct nat_container *c)
 {
-    st->spawn.file = nat_confinement_helper(c->n->confinement);
+    st->spawn.is_sealed = true;
     if (c->client != NULL) {
         st->has_client = true;
         st->spawn.mode = NAT_CLIENT_MODE;

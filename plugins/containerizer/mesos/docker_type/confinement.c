@@ -4,9 +4,6 @@
 #include <fcntl.h>
 #include <linux/bpf.h>
 #include <pthread.h>
-#include <stdio.h>
-#include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <sys/utsname.h>
 
 #include "apparmor.h"
@@ -15,6 +12,7 @@
 #include "helper/mount_calls.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "spawn.h"
 
 enum { FILTERS_MAX = 8 };
 
@@ -24,8 +22,6 @@ struct nat_confinement {
     bool has_apparmor;
 
     pthread_mutex_t lock; /* for the members below */
-    int helper_fd;        /* -1: not made yet */
-    char helper[32];
     struct {
         uint64_t capabilities;
         struct nat_filter filter;
@@ -62,23 +58,6 @@ static bool can_filter_calls(void)
     return syscall(SYS_seccomp, SET_MODE_FILTER, 0, NULL) < 0 && errno == EFAULT;
 }
 
-static int make_memory_file(void)
-{
-    enum { EXECUTABLE = 0x10 }; /* MFD_EXEC, since Linux 6.3 */
-    int fd =
-        memfd_create("muster-container", MFD_CLOEXEC | MFD_ALLOW_SEALING | EXECUTABLE);
-    return fd >= 0 || errno != EINVAL
-               ? fd
-               : memfd_create("muster-container", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-}
-
-static bool can_seal_helper(void)
-{
-    int fd = make_memory_file();
-    plug_close(fd);
-    return fd >= 0;
-}
-
 static const char *find_obstacle(const struct nat_instance *n)
 {
     if (!n->has_namespaces) {
@@ -94,7 +73,7 @@ static const char *find_obstacle(const struct nat_instance *n)
         !can_restrict_devices(&n->layout)) {
         return "cgroups that limit CPU, memory and devices";
     }
-    return can_seal_helper() ? NULL : "the sysctl vm.memfd_noexec below 2";
+    return nat_spawn_can_seal() ? NULL : "the sysctl vm.memfd_noexec below 2";
 }
 
 struct nat_confinement *nat_confinement_create(const struct nat_instance *n)
@@ -103,7 +82,6 @@ struct nat_confinement *nat_confinement_create(const struct nat_instance *n)
     c->n = n;
     c->obstacle = find_obstacle(n);
     c->has_apparmor = nat_apparmor_is_enabled();
-    c->helper_fd = -1;
     (void)pthread_mutex_init(&c->lock, NULL); /* cannot fail without attributes */
     return c;
 }
@@ -116,7 +94,6 @@ void nat_confinement_destroy(struct nat_confinement *c)
     for (size_t i = 0; i < FILTERS_MAX; i++) {
         free(c->filters[i].filter.code);
     }
-    plug_close(c->helper_fd);
     (void)pthread_mutex_destroy(&c->lock);
     free(c);
 }
@@ -130,28 +107,6 @@ const char *nat_confinement_obstacle(struct nat_confinement *c)
 }
 
 /* ---- one container ---- */
-
-static int seal_helper(struct nat_confinement *c, struct mu_error *err)
-{
-    int from = open(c->n->helper, O_RDONLY | O_CLOEXEC);
-    int copy = from < 0 ? -1 : make_memory_file();
-    ssize_t n = -1;
-    while (copy >= 0 && (n = sendfile(copy, from, NULL, 1 << 30)) > 0) {
-    }
-    const int seals = F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SHRINK | F_SEAL_SEAL;
-    /* A new helper moves its descriptors to the lowest numbers before its exec. */
-    c->helper_fd = n == 0 && fcntl(copy, F_ADD_SEALS, seals) == 0
-                       ? fcntl(copy, F_DUPFD_CLOEXEC, 32)
-                       : -1;
-    int rc = c->helper_fd < 0 ? -errno : 0;
-    plug_close(copy);
-    plug_close(from);
-    (void)snprintf(c->helper, sizeof(c->helper), "/proc/self/fd/%d",
-                   c->helper_fd); /* fits */
-    return rc < 0 ? mu_fail(err, rc, "copy '%s' into memory: %s", c->n->helper,
-                            mu_strerror(rc))
-                  : 0;
-}
 
 static int
 compile_filter(uint64_t capabilities, struct nat_filter *out, struct mu_error *err)
@@ -211,10 +166,7 @@ int nat_confinement_find(struct nat_confinement *c,
                                .apparmor = has_apparmor ? NAT_APPARMOR_PROFILE : NULL,
                                .second_filter = &c->n->confine.filter};
     (void)pthread_mutex_lock(&c->lock);
-    int rc = c->helper_fd < 0 ? seal_helper(c, err) : 0;
-    if (rc == 0 && has_apparmor) {
-        rc = nat_apparmor_load(err);
-    }
+    int rc = has_apparmor ? nat_apparmor_load(err) : 0;
     if (rc == 0 && !is_privileged && !d->security.lacks_seccomp) {
         rc = copy_filter(c, docker->capabilities, &made.filter, err);
     }
@@ -223,9 +175,4 @@ int nat_confinement_find(struct nat_confinement *c,
         rights->confine = plug_copy(&made, sizeof(made));
     }
     return rc;
-}
-
-const char *nat_confinement_helper(const struct nat_confinement *c)
-{
-    return c->helper;
 }

@@ -1,8 +1,8 @@
 /* The restrictions that Docker puts on a container, and whether this host has them all.
  *
  * Many agents never run the type DOCKER natively. So the start only checks the host. The
- * first such container makes the sealed helper, loads the AppArmor profile, and compiles
- * the seccomp filter, on a worker thread. A lock guards those results. */
+ * first such container loads the AppArmor profile and compiles the seccomp filter, on a
+ * worker thread. A lock guards those results. */
 #ifndef NAT_DOCKER_TYPE_CONFINEMENT_H
 #define NAT_DOCKER_TYPE_CONFINEMENT_H
 
@@ -20,7 +20,5 @@ MU_NODISCARD int nat_confinement_find(struct nat_confinement *c,
                                       const struct nat_docker *docker,
                                       struct nat_rights *rights,
                                       struct mu_error *err);
-/* The path of the sealed muster-container, after nat_confinement_find() has succeeded. */
-const char *nat_confinement_helper(const struct nat_confinement *c);
 
 #endif

@@ -51,25 +51,11 @@ struct mount_plan {
     size_t count, cap;
 };
 
-/* Remove repeated and trailing slashes, so that equal paths are equal texts. */
-static char *plain_path(const char *path)
-{
-    MU_AUTO_BUF(plain, SIZE_MAX);
-    for (const char *at = path + strspn(path, "/"); *at != '\0'; at += strspn(at, "/")) {
-        size_t len = strcspn(at, "/");
-        if (len != 1 || at[0] != '.') {
-            (void)mu_buf_printf(&plain, "/%.*s", (int)len, at);
-        }
-        at += len;
-    }
-    return plain.len > 0 ? mu_buf_take(&plain) : plug_strdup("/");
-}
-
 static void
 plan_mount(struct mount_plan *p, unsigned flags, const char *target, const char *source)
 {
     p->v = plug_grow(p->v, p->count, &p->cap, sizeof(*p->v));
-    p->v[p->count] = (struct planned_mount){(uint8_t)flags, plain_path(target),
+    p->v[p->count] = (struct planned_mount){(uint8_t)flags, nat_docker_plain_path(target),
                                             plug_strdup(source), p->count};
     p->count++;
 }
@@ -78,7 +64,7 @@ plan_mount(struct mount_plan *p, unsigned flags, const char *target, const char 
 static void
 plan_default(struct mount_plan *p, unsigned flags, const char *target, const char *source)
 {
-    mu_auto_free char *plain = plain_path(target);
+    mu_auto_free char *plain = nat_docker_plain_path(target);
     for (size_t i = 0; i < p->count; i++) {
         if (dkr_equal(p->v[i].target, plain)) {
             return;
@@ -184,7 +170,15 @@ put_mounts(const struct nat_container *c, const char *host_name, struct nat_out 
     struct mount_plan p = {0};
     plan_mount(&p, NAT_MOUNT_BIND, d->sandbox_directory, c->sandbox);
     for (size_t i = 0; i < d->mount_count; i++) {
-        plan_mount_of_task(&p, &d->mounts[i]);
+        if (!nat_docker_mount_yields(&d->mounts[i])) {
+            plan_mount_of_task(&p, &d->mounts[i]);
+        }
+    }
+    for (size_t i = 0; i < d->mount_count; i++) {
+        if (nat_docker_mount_yields(&d->mounts[i])) {
+            plan_default(&p, NAT_MOUNT_ANONYMOUS | NAT_MOUNT_SEEDED, d->mounts[i].target,
+                         "");
+        }
     }
     warn_of_hidden_data(c, &p, out);
     for (size_t i = 0; i < c->rootfs->volumes.count; i++) {

@@ -115,6 +115,48 @@ static bool is_sysctl_of_container(const struct dkr_description *d, const char *
     return dkr_starts_with(name, "net.") && !nat_docker_is_host(d->network);
 }
 
+char *nat_docker_plain_path(const char *path)
+{
+    MU_AUTO_BUF(plain, SIZE_MAX);
+    for (const char *at = path + strspn(path, "/"); *at != '\0'; at += strspn(at, "/")) {
+        size_t len = strcspn(at, "/");
+        if (len != 1 || at[0] != '.') {
+            (void)mu_buf_printf(&plain, "/%.*s", (int)len, at);
+        }
+        at += len;
+    }
+    return plain.len > 0 ? mu_buf_take(&plain) : plug_strdup("/");
+}
+
+bool nat_docker_mount_yields(const struct dkr_mount *m)
+{
+    return m->kind == DKR_MOUNT_ANONYMOUS && !m->is_long_form;
+}
+
+/* The later of two mounts would hide the earlier one, which may be meant to keep data. */
+static int check_repeated_targets(const struct dkr_description *d, struct mu_error *err)
+{
+    struct mu_strings seen = {0};
+    mu_auto_free char *sandbox = nat_docker_plain_path(d->sandbox_directory);
+    mu_strings_add(&seen, sandbox);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < d->mount_count; i++) {
+        mu_auto_free char *target = nat_docker_plain_path(d->mounts[i].target);
+        if (nat_docker_mount_yields(&d->mounts[i])) {
+            continue;
+        }
+        for (size_t k = 0; rc == 0 && k < seen.count; k++) {
+            if (dkr_equal(seen.v[k], target)) {
+                rc = mu_fail(err, MU_E_INVALID, "two mounts have the mount point '%s'",
+                             target);
+            }
+        }
+        mu_strings_add(&seen, target);
+    }
+    mu_strings_release(&seen);
+    return rc;
+}
+
 static int check_paths(const struct dkr_description *d, struct mu_error *err)
 {
     if (d->workdir != NULL && d->workdir[0] != '\0' && d->workdir[0] != '/') {
@@ -133,7 +175,7 @@ static int check_paths(const struct dkr_description *d, struct mu_error *err)
                            d->devices[i].target);
         }
     }
-    return 0;
+    return check_repeated_targets(d, err);
 }
 
 static int read_limits(struct nat_docker *docker, struct mu_error *err)

@@ -49,4 +49,9 @@ MU_NODISCARD int nat_docker_find_user(const struct nat_docker *docker,
                                       struct plug_user *out,
                                       struct mu_error *err);
 
+/* The path without repeated and trailing slashes, so that equal paths are equal texts. */
+char *nat_docker_plain_path(const char *path);
+/* Whether another mount at the same path replaces this one, as it replaces a VOLUME. */
+bool nat_docker_mount_yields(const struct dkr_mount *m);
+
 #endif

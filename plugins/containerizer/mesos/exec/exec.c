@@ -251,7 +251,7 @@ static int find_docker_program_rights(struct mu_exec *x)
         rc = nat_docker_find_user(x->docker, &layers, NULL, x->user, &x->rights.user,
                                   &x->err);
     }
-    x->spawn.file = nat_confinement_helper(confinement);
+    x->spawn.is_sealed = true;
     return rc;
 }
 

@@ -14,6 +14,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "containers/rlimits.h"
@@ -101,6 +102,10 @@ static int become_user(const struct nat_spec *spec, struct nat_fault *fault)
 {
     if (!spec->has_user) {
         return 0;
+    }
+    /* To the kernel, -1 means "keep the id", which is that of root. */
+    if (spec->uid == (uid_t)-1 || spec->gid == (gid_t)-1) {
+        return nat_fault_set(fault, EINVAL, "switch to the id -1");
     }
     if (syscall(SET_GROUPS, spec->group_count, spec->groups) < 0 ||
         syscall(SET_GIDS, spec->gid, spec->gid, spec->gid) < 0 ||
@@ -321,6 +326,44 @@ static int close_others(int kept, struct nat_fault *fault)
                : 0;
 }
 
+static bool is_null_device(int fd)
+{
+    struct stat st;
+    return fstat(fd, &st) == 0 && S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3);
+}
+
+/* If the container has removed its /dev/null, an empty pipe takes its place. */
+static int open_own_null(void)
+{
+    int fd = open("/dev/null", O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd >= 0 && is_null_device(fd) && fcntl(fd, F_SETFL, 0) == 0) {
+        return fd;
+    }
+    plug_close(fd);
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) < 0) {
+        return -1;
+    }
+    close(ends[1]);
+    return ends[0];
+}
+
+/* Through a descriptor of the host's /dev/null, root could change that file's mode. */
+static int replace_host_null(struct nat_fault *fault)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (!is_null_device(fd)) {
+            continue;
+        }
+        int own = open_own_null();
+        if (own < 0 || dup2(own, fd) < 0) {
+            return nat_fault_set(fault, errno, "open the container's /dev/null");
+        }
+        close(own);
+    }
+    return 0;
+}
+
 int nat_child_prepare_docker(const struct nat_spec *spec,
                              const struct nat_spec *first,
                              bool is_in_v2,
@@ -337,7 +380,7 @@ int nat_child_prepare_docker(const struct nat_spec *spec,
         (first != NULL ? nat_enter_join(first, &must_fork, fault)
                        : nat_root_enter(spec, fault)) < 0 ||
         enter_apparmor(spec, apparmor_fd, fault) < 0 ||
-        close_others(fault_fd, fault) < 0) {
+        close_others(fault_fd, fault) < 0 || replace_host_null(fault) < 0) {
         return -1;
     }
     nat_terminal_reopen();

@@ -12,7 +12,8 @@
 #include "kit/files.h"
 #include "procs.h"
 
-/* Each container has its own host name, so it needs its own UTS namespace. */
+/* Each container has its own host name, so it needs its own UTS namespace. With
+ * NAT_DOCKER, namespaces.h decides that. */
 static int take_name(int dir)
 {
     char name[HOST_NAME_MAX + 2];
@@ -35,7 +36,7 @@ int nat_network_enter(const struct nat_spec *spec, struct nat_fault *fault)
     int rc = ns < 0 || setns(ns, CLONE_NEWNET) < 0 ? -errno : 0;
     if (rc < 0) {
         (void)nat_fault_set(fault, -rc, "join the network '%s'", spec->network_dir);
-    } else if ((rc = take_name(dir)) < 0) {
+    } else if ((spec->flags & NAT_DOCKER) == 0 && (rc = take_name(dir)) < 0) {
         (void)nat_fault_set(fault, -rc, "set the container's host name");
     }
     plug_close(ns);

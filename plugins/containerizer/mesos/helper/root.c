@@ -103,12 +103,15 @@ static int protect(int root, const char *path)
     return rc < 0 ? rc : make_read_only(root, path);
 }
 
-/* Hide what a file contains, or what is in a directory. */
-static int mask(int root, const char *path)
+/* Hide what a file contains, or what is in a directory. null_fd is the container's own
+ * /dev/null: through a mount of the host's, root could change that file's mode. */
+static int mask(int root, int null_fd, const char *path)
 {
     static const struct entry empty = {
         .source = "tmpfs", .type = "tmpfs", .flags = SAFE | MS_RDONLY, .data = "size=0"};
-    static const struct entry null = {.source = "/dev/null", .flags = MS_BIND};
+    char source[48];
+    snprintf(source, sizeof(source), "/proc/self/fd/%d", null_fd);
+    const struct entry null = {.source = source, .flags = MS_BIND};
     struct stat st;
     int place = nat_inside_open(root, path);
     if (place < 0 || fstat(place, &st) < 0) {
@@ -119,7 +122,7 @@ static int mask(int root, const char *path)
 
 /* These are the paths of Mesos and of Docker together. The `protected` ones show or
  * change settings of the host. The `masked` ones reveal details of the host. */
-static int hide_host(int root, bool is_masked, struct nat_fault *fault)
+static int hide_host(int root, int null_fd, bool is_masked, struct nat_fault *fault)
 {
     static const char *const protected[] = {"/proc/bus", "/proc/fs", "/proc/irq",
                                             "/proc/sys", "/proc/sysrq-trigger"};
@@ -143,7 +146,7 @@ static int hide_host(int root, bool is_masked, struct nat_fault *fault)
         }
     }
     for (size_t i = 0; is_masked && i < sizeof(masked) / sizeof(masked[0]); i++) {
-        int rc = mask(root, masked[i]);
+        int rc = mask(root, null_fd, masked[i]);
         if (rc < 0) {
             return place_fault(masked[i], -rc, fault);
         }
@@ -319,14 +322,14 @@ static int check_system_directories(int root, struct nat_fault *fault)
 }
 
 /* These counters show what other processes of the host do. */
-static int mask_throttling(int root, struct nat_fault *fault)
+static int mask_throttling(int root, int null_fd, struct nat_fault *fault)
 {
     long count = sysconf(_SC_NPROCESSORS_CONF);
     for (long i = 0; i < count; i++) {
         char path[80];
         snprintf(path, sizeof(path), "/sys/devices/system/cpu/cpu%ld/thermal_throttle",
                  i);
-        int rc = mask(root, path);
+        int rc = mask(root, null_fd, path);
         if (rc < 0) {
             return place_fault(path, -rc, fault);
         }
@@ -353,11 +356,14 @@ furnish_as_docker(const struct nat_spec *spec, int root, struct nat_fault *fault
         nat_devices_add(spec, root, fault) < 0) {
         return -1;
     }
-    if (!is_privileged(spec) &&
-        (hide_host(root, true, fault) < 0 || mask_throttling(root, fault) < 0)) {
-        return -1;
-    }
-    return nat_mounts_make(spec, root, fault);
+    /* The masks come last, so that they also apply to a mount of the host's /sys. */
+    int null_fd = nat_inside_open(root, "/dev/null");
+    bool has_failed =
+        nat_mounts_make(spec, root, fault) < 0 ||
+        (!is_privileged(spec) && (hide_host(root, null_fd, true, fault) < 0 ||
+                                  mask_throttling(root, null_fd, fault) < 0));
+    plug_close(null_fd);
+    return has_failed ? -1 : 0;
 }
 
 /* ---- creating and entering the root directory ---- */
@@ -373,7 +379,9 @@ furnish_as_mesos(const struct nat_spec *spec, int root, struct nat_fault *fault)
         rc = fill_dev(root, fault);
     }
     if (rc == 0) {
-        rc = hide_host(root, (spec->flags & NAT_UNMASKED) == 0, fault);
+        int null_fd = nat_inside_open(root, "/dev/null");
+        rc = hide_host(root, null_fd, (spec->flags & NAT_UNMASKED) == 0, fault);
+        plug_close(null_fd);
     }
     if (rc == 0) {
         rc = copy_names(spec, root, fault);

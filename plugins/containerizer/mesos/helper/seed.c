@@ -17,6 +17,7 @@
 #include "kit/tree.h"
 
 #define STAGING ".muster-seeding"
+#define COMPLETE ".muster-seeded"
 #define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
 enum { SEED_DEPTH_MAX = 200, HARD_LINKS_MAX = 256, SEED_BUFFER_SIZE = 64 << 10 };
@@ -206,6 +207,17 @@ static int move_up(void *arg, int staging, const char *name)
     return rc < 0 && errno != EEXIST ? -errno : 0;
 }
 
+static int finish_moves(int volume, bool must_sync)
+{
+    int complete = openat(volume, COMPLETE, OPEN_DIRECTORY);
+    int rc = complete < 0 ? -errno : each_entry(complete, move_up, &volume);
+    plug_close(complete);
+    if (rc == 0) {
+        rc = plug_tree_remove(volume, COMPLETE, NULL, NULL);
+    }
+    return rc == 0 && must_sync && fsync(volume) < 0 ? -errno : rc;
+}
+
 static int fill_volume(struct seeding *s, int from, int volume, bool must_sync)
 {
     struct stat st;
@@ -227,25 +239,39 @@ static int fill_volume(struct seeding *s, int from, int volume, bool must_sync)
     if (rc == 0) {
         rc = copy_attributes(s, from, volume, &st);
     }
-    if (rc == 0) {
-        rc = each_entry(staging, move_up, &volume);
-    }
     plug_close(staging);
-    int removal = plug_tree_remove(volume, STAGING, NULL, NULL);
-    rc = rc < 0 ? rc : removal;
-    return rc == 0 && has_files && must_sync && fsync(volume) < 0 ? -errno : rc;
+    if (rc == 0 && renameat(volume, STAGING, volume, COMPLETE) < 0) {
+        rc = -errno;
+    }
+    if (rc < 0) {
+        (void)plug_tree_remove(volume, STAGING, NULL, NULL); /* or the next start does */
+        return rc;
+    }
+    return finish_moves(volume, has_files && must_sync);
+}
+
+static bool has_complete_copy(int volume)
+{
+    struct stat st;
+    return fstatat(volume, COMPLETE, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           S_ISDIR(st.st_mode);
 }
 
 static int seed_if_empty(int from, int volume, bool must_sync)
 {
+    /* Look for data first. If it comes from moves in progress, their source still exists.
+     */
     int rc = each_entry(volume, is_data, NULL);
-    if (rc != 0) {
+    if (rc < 0 || (rc > 0 && !has_complete_copy(volume))) {
         return rc < 0 ? rc : 0;
     }
-    /* Replicas that share the volume may start at once. Only an empty volume is locked,
-     * so a program that locks its data directory does not hold up a start. */
+    /* Replicas that share the volume may start at once. Only an unfinished volume is
+     * locked, so a program that locks its data directory does not hold up a start. */
     if (flock(volume, LOCK_EX) < 0) {
         return -errno;
+    }
+    if (has_complete_copy(volume)) {
+        return finish_moves(volume, must_sync);
     }
     rc = each_entry(volume, is_data, NULL);
     if (rc != 0) {

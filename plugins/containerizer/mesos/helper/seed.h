@@ -1,9 +1,11 @@
 /* Copies a directory of the image into an empty volume, as Docker does for a new volume.
  *
- * The copy goes into a staging directory in the volume, and its entries are then renamed.
- * So a crash during the copy leaves a volume that still counts as empty. The image's
- * author controls the source, and a running container may change the volume meanwhile.
- * So every step names one entry of an open directory, and follows no link. */
+ * The copy goes into a staging directory in the volume, so a crash leaves a volume that
+ * still counts as empty. A rename marks the copy as complete, and its entries then move
+ * up. After a crash during the moves, the next start finishes them.
+ *
+ * The image's author controls the source, and a running container may change the volume
+ * meanwhile. So every step names one entry of an open directory, and follows no link. */
 #ifndef NAT_HELPER_SEED_H
 #define NAT_HELPER_SEED_H
 

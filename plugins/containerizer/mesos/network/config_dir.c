@@ -15,11 +15,12 @@
 
 enum { FILES_MAX = 1000, FILE_SIZE_MAX = 1024 * 1024 };
 
-/* The range avoids those of Docker, Podman and the private network. */
+/* The range avoids those of Docker, Podman and the private network. The link's name must
+ * not begin with "mu-": the private network drops foreign packets from such links. */
 static const char default_bridge[] =
     "{\"cniVersion\": \"0.4.0\", \"name\": \"" NAT_DEFAULT_BRIDGE
     "\", \"type\": \"bridge\","
-    " \"bridge\": \"mu-bridge\", \"isDefaultGateway\": true, \"ipMasq\": true,"
+    " \"bridge\": \"cni-muster\", \"isDefaultGateway\": true, \"ipMasq\": true,"
     " \"hairpinMode\": true,"
     " \"ipam\": {\"type\": \"host-local\", \"subnet\": \"10.87.0.0/16\"}}";
 

@@ -53,7 +53,8 @@ static bool is_in_network(const struct ifaddrs *i, const struct flo_ip *ip)
 static bool is_shared(const struct ifaddrs *i)
 {
     return (i->ifa_flags & (IFF_LOOPBACK | IFF_POINTOPOINT | IFF_NOARP)) == 0 &&
-           strncmp(i->ifa_name, "docker", 6) != 0 && strncmp(i->ifa_name, "mu-", 3) != 0;
+           strncmp(i->ifa_name, "docker", 6) != 0 &&
+           strncmp(i->ifa_name, "mu-", 3) != 0 && strcmp(i->ifa_name, "cni-muster") != 0;
 }
 
 static void explain_link(const struct flo_address *a,
