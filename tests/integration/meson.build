@@ -229,6 +229,7 @@ scripts = [
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
     ['staged_files', 600, 'root docker', {'long_release': 'afe6d770'}],
+    ['stock_confinement', 3600, 'root package long kernel', {'script': '../kernel/stock_confinement'}],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
     ['story', 600, 'root docker docker_28'],
     ['postgres_archive', 3000, 'root docker long', {'script': '../package/postgres_archive', 'downloads': true}],
