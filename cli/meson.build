@@ -145,6 +145,7 @@ cli_sources = files(
     'host/join.c',
     'host/local.c',
     'host/reboot.c',
+    'host/runtime.c',
     'host/systemctl.c',
     'host/units.c',
     'https/certificates.c',

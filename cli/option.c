@@ -251,6 +251,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_SETTLE_TIMEOUT] = {"timeout", 0, "TIME", CLI_DURATION,
                             "Fail if the cluster has not recovered this long after a "
                             "host's upgrade. Default: 2m."},
+    [CLI_CONTAINERIZERS] = {"containerizers", 0, "docker|native", CLI_TEXT,
+                            "The container runtime of a new host. A native host needs no "
+                            "Docker. Default: docker."},
     [CLI_NO_GATEWAY] =
         {"no-gateway", 0, NULL, CLI_NOTHING,
          "Do not let the host be a gateway or receive the TLS keys of your domains."},

@@ -13,6 +13,7 @@
 #include "cli/exit_status.h"
 #include "cli/host/address.h"
 #include "cli/host/local.h"
+#include "cli/host/runtime.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
 #include "cli/masters/one_port.h"
@@ -410,6 +411,7 @@ static void check_first_host(struct cli_local *h)
     bool is_secure = cli_local_has(h, "host.pem");
     cli_local_check_services(h, CLI_MASTER);
     check_first_address(h);
+    cli_runtime_check(h);
     if (!cli_local_runs("muster-master")) {
         cli_local_check_agent(h);
     }
@@ -474,10 +476,12 @@ static int start_cluster(struct cli_local *h)
     if (h->has_lacks) {
         return cli_local_verdict(h);
     }
-    int status = !cli_local_has(h, "host.pem") ? create(h, &password, &err)
-                 : access(profile, F_OK) < 0
-                     ? secure_dir_write_profile(h->secure, h->config, NULL, &err)
-                     : 0;
+    int status = cli_runtime_adopt(h, &err);
+    if (status == 0 && !cli_local_has(h, "host.pem")) {
+        status = create(h, &password, &err);
+    } else if (status == 0 && access(profile, F_OK) < 0) {
+        status = secure_dir_write_profile(h->secure, h->config, NULL, &err);
+    }
     status = status < 0 ? status : roster_dir_set_managed(h->secure, &err);
     const char *address = cli_value(&s->args, CLI_ADDRESS);
     if (status == 0 && address != NULL) {
@@ -521,6 +525,9 @@ int cli_init(struct cli_session *s)
     CLI_LOCAL(h, s);
     struct mu_error err;
     mu_auto_free char *password = NULL;
+    if (!cli_runtime_is_valid(s)) {
+        return CLI_USAGE;
+    }
     h.gets_one_port = cli_has(&s->args, CLI_ONE_PORT);
     if (cli_has(&s->args, CLI_START)) {
         return start_cluster(&h);
@@ -529,6 +536,7 @@ int cli_init(struct cli_session *s)
     if (address != NULL) {
         cli_address_check(&h, address);
     }
+    cli_runtime_check(&h);
     if (h.has_lacks) {
         return cli_local_verdict(&h);
     }
@@ -537,6 +545,7 @@ int cli_init(struct cli_session *s)
     if (status == 0 && address != NULL) {
         status = cli_address_adopt(&h, CLI_MASTER, address, &err);
     }
+    status = status < 0 ? status : cli_runtime_adopt(&h, &err);
     status = status < 0 ? status : create(&h, &password, &err);
     if (status < 0) {
         return cli_local_report(s, status, &err);

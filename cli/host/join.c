@@ -31,6 +31,7 @@
 #include "cli/exit_status.h"
 #include "cli/host/address.h"
 #include "cli/host/local.h"
+#include "cli/host/runtime.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
 #include "cli/masters/list.h"
@@ -214,10 +215,11 @@ static int renew_credential(struct join *j, struct mu_error *err)
 static int adopt(const struct join *j, struct mu_error *err)
 {
     bool has_master = j->is_master || cli_local_has(j->h, "ca.key");
-    return j->adopted != NULL
-               ? cli_address_adopt(j->h, has_master ? CLI_MASTER : CLI_AGENT, j->adopted,
-                                   err)
-               : 0;
+    int status = cli_runtime_adopt(j->h, err);
+    if (status < 0 || j->adopted == NULL) {
+        return status;
+    }
+    return cli_address_adopt(j->h, has_master ? CLI_MASTER : CLI_AGENT, j->adopted, err);
 }
 
 /* Use the token, and store the answer. */
@@ -288,6 +290,7 @@ static int join_by_hand(struct join *j)
         j->adopted = mu_xstrdup(j->wanted);
         cli_address_check(j->h, j->adopted);
     }
+    cli_runtime_check(j->h);
     if (j->h->has_lacks) {
         return cli_local_verdict(j->h);
     }
@@ -774,6 +777,7 @@ static int become_member(struct join *j)
     struct cli_local *h = j->h;
     struct mu_error err;
     cli_local_check_services(h, j->is_master ? CLI_MASTER : CLI_AGENT);
+    cli_runtime_check(h);
     choose_source(j, cli_address_chosen(h));
     int status = read_own_files(j, &err);
     status = status < 0 ? status : ask_for_offer(j, &err);
@@ -833,6 +837,9 @@ static int join_and_start(struct join *j)
 
 static int join(struct cli_session *s, bool is_master)
 {
+    if (!cli_runtime_is_valid(s)) {
+        return CLI_USAGE;
+    }
     CLI_LOCAL(h, s);
     __attribute__((cleanup(release))) struct join j = {
         .h = &h,

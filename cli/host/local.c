@@ -105,12 +105,17 @@ const char *cli_local_flag(const struct cli_local *h,
     return value != NULL && value[0] != '\0' ? value : otherwise;
 }
 
+bool cli_local_has_package(void)
+{
+    mu_auto_free char *start = path_of("/usr/lib/muster/start");
+    return access(start, X_OK) == 0;
+}
+
 bool cli_local_had_master(const struct cli_local *h)
 {
     /* Read the flags anew, because a command without --start has not done so. */
     struct cli_local fresh = {.s = h->s};
-    mu_auto_free char *start = path_of("/usr/lib/muster/start");
-    if (access(start, X_OK) == 0) {
+    if (cli_local_has_package()) {
         cli_local_read_flags(&fresh, CLI_MASTER);
     }
     mu_auto_free char *usual = path_of("/var/lib/muster/master");
@@ -391,7 +396,7 @@ void cli_local_check_zookeeper(struct cli_local *h, const char *address)
 
 /* ---- texts ---- */
 
-static bool is_installed(const char *program, const char *word)
+bool cli_local_has_program(const char *program, const char *word)
 {
     return cli_program_run((const char *const[]){program, word, NULL}, NULL, NULL) !=
            -ENOENT;
@@ -406,9 +411,11 @@ static void warn_of_missing_programs(const struct cli_local *h)
         cli_local_flag(h, CLI_AGENT, "network_cni_plugins_dir", NULL) != NULL ||
         access("/usr/lib/cni/ptp", X_OK) == 0 || access("/opt/cni/bin/ptp", X_OK) == 0;
     mu_auto_free char *packages = mu_xasprintf(
-        "%s%s%s%s", is_installed("ip", "-Version") ? "" : " iproute2",
-        is_installed("wg", "--version") ? "" : " wireguard-tools",
-        has_module || is_installed("wireguard-go", "--version") ? "" : " wireguard-go",
+        "%s%s%s%s", cli_local_has_program("ip", "-Version") ? "" : " iproute2",
+        cli_local_has_program("wg", "--version") ? "" : " wireguard-tools",
+        has_module || cli_local_has_program("wireguard-go", "--version")
+            ? ""
+            : " wireguard-go",
         has_plugins ? "" : " containernetworking-plugins");
     if (packages[0] != '\0') {
         cli_hint(h->s,

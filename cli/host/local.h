@@ -42,6 +42,9 @@ const char *cli_local_flag(const struct cli_local *h,
                            enum cli_role role,
                            const char *name,
                            const char *otherwise);
+bool cli_local_has_package(void);
+/* Runs the program with one harmless argument. */
+bool cli_local_has_program(const char *program, const char *word);
 /* Has the master's service run on this host? */
 bool cli_local_had_master(const struct cli_local *h);
 uint32_t cli_local_port(const struct cli_local *h, enum cli_role role);

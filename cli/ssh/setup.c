@@ -4,11 +4,13 @@
 #include <glob.h>
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/host/address.h"
 #include "cli/host/local.h"
+#include "cli/host/runtime.h"
 #include "cli/people/clusters.h"
 #include "cli/people/login.h"
 #include "cli/session.h"
@@ -43,6 +45,22 @@ static bool needs_package(const struct cli_remote *h)
 {
     return cli_remote_is(h, "version", "") ||
            (is_new_host(h) && cli_has(&h->all->s->args, CLI_PACKAGE));
+}
+
+/* A host of the cluster keeps its runtime. So does a new host whose setup was
+ * interrupted, unless the option names another one. */
+static const char *runtime_for(const struct cli_remote *h)
+{
+    const char *option = cli_value(&h->all->s->args, CLI_CONTAINERIZERS);
+    if (!is_new_host(h)) {
+        return "";
+    }
+    return option != NULL ? option : cli_remote_result(h, "chosen_runtime");
+}
+
+static bool becomes_native(const struct cli_remote *h)
+{
+    return strcmp(runtime_for(h), "native") == 0;
 }
 
 static const char *packages_for(const struct cli_remotes *all, size_t index)
@@ -180,6 +198,15 @@ static int check_packages(struct cli_remotes *all, size_t index)
     return status == CLI_DONE ? CLI_REMOTE_STEP(h, "simulate", packages) : status;
 }
 
+/* Older agents lack the runtime, and older masters place no Docker task on it. */
+static int check_native_version(struct cli_remotes *all, size_t index)
+{
+    struct cli_remote *h = all->hosts.v[index];
+    return CLI_REMOTE_STEP(
+        h, "check_native",
+        cli_remote_result(h, needs_package(h) ? "package" : "version"));
+}
+
 static int connect_to_host(struct cli_remotes *all, size_t index)
 {
     return cli_remotes_add(all, all->s->args.words.v[index]);
@@ -217,7 +244,15 @@ static int check_all_hosts(struct cli_remotes *all)
             status = find_package(all);
         }
     }
-    return status == CLI_DONE ? check_each_host(all, check_packages) : status;
+    if (status == CLI_DONE) {
+        status = check_each_host(all, check_packages);
+    }
+    for (size_t i = 0; status == CLI_DONE && i < all->hosts.count; i++) {
+        if (becomes_native(all->hosts.v[i])) {
+            return check_each_host(all, check_native_version);
+        }
+    }
+    return status;
 }
 
 /* ---- changes ---- */
@@ -253,16 +288,26 @@ static int set_up_host(struct cli_remotes *all, size_t index)
 {
     struct cli_remote *h = all->hosts.v[index];
     const char *packages = packages_for(all, index);
-    if (packages != NULL) {
+    int status = CLI_DONE;
+    if (runtime_for(h)[0] != '\0') {
+        status = CLI_REMOTE_STEP(h, "choose_runtime", runtime_for(h));
+    }
+    if (status == CLI_DONE && packages != NULL) {
         cli_hint(all->s, "%s: installing %s, which can take some minutes", h->destination,
                  packages);
-        int status = CLI_REMOTE_STEP(h, "install", packages);
-        if (status != CLI_DONE) {
-            return status;
-        }
+        status = CLI_REMOTE_STEP(h, "install", packages);
+    }
+    if (status == CLI_DONE && becomes_native(h)) {
+        cli_hint(all->s, "%s: installing the tools of a native host", h->destination);
+        status = CLI_REMOTE_STEP(h, "install_native");
+    }
+    if (status != CLI_DONE) {
+        return status;
     }
     if (cli_remote_is(h, "running", "yes")) {
-        cli_hint(all->s, "%s: is in the cluster already", h->destination);
+        cli_hint(all->s, "%s: is in the cluster already%s", h->destination,
+                 cli_has(&all->s->args, CLI_CONTAINERIZERS) ? ", and keeps its runtime"
+                                                            : "");
         return CLI_DONE;
     }
     if (index == 0) {
@@ -341,11 +386,15 @@ int cli_setup(struct cli_session *s)
         cli_error(s, "--as takes letters, digits, dots and hyphens, not '%.80s'.", name);
         return CLI_USAGE;
     }
+    if (!cli_runtime_is_valid(s)) {
+        return CLI_USAGE;
+    }
     int status = check_all_hosts(&all);
     if (status != CLI_DONE) {
         cli_hint(s, "No host was changed.");
         return status;
     }
+    MU_ASSERT(all.hosts.count > 0); /* the command needs an argument */
     for (size_t i = 0; status == CLI_DONE && i < all.hosts.count; i++) {
         status = set_up_host(&all, i);
     }

@@ -8,6 +8,7 @@ export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/snap/bin DEBIAN_FRON
 unset "${!MUSTER_@}"
 secure=/etc/muster/secure
 founding=/etc/muster/setup-begun # exists from before `muster init` until it has succeeded
+native=/etc/muster/setup-native # exists from before the installation until the host has become a native member
 staged=/var/cache/muster-setup/muster.deb
 apt=(apt-get --quiet --yes --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold)
 
@@ -68,6 +69,7 @@ step_facts() {
     result addresses "$address $(hostname -I)"
     result version "$(installed_version muster)"
     result zookeeper "$(installed_version zookeeper)"
+    [ ! -e $native ] || result chosen_runtime native
     result time "$(date +%s)"
     [ ! -e $secure/host.pem ] || result ca "$(<$secure/ca.pem)"
     [ ! -e $secure/joining ] || [ "$role" = none ] || result joining yes
@@ -116,6 +118,10 @@ step_simulate() { # step_simulate PACKAGES, in which "muster" is the uploaded fi
     output=$("${apt[@]}" --simulate --no-install-recommends install "${packages[@]}" 2>&1) || fail "$(tail -n 20 <<<"$output")"
 }
 
+step_check_native() { # step_check_native VERSION
+    dpkg --compare-versions "$1" ge 0.6 || fail "Native hosts need Muster 0.6.0 or later on all hosts, not $1. Name a newer --package, and run 'muster upgrade' for an existing cluster."
+}
+
 step_discard() { rm -rf "${staged%/*}"; }
 
 # ---- changes ----
@@ -127,17 +133,38 @@ finish_dpkg() {
     change "${apt[@]}" --fix-broken install
 }
 
+step_choose_runtime() { # step_choose_runtime docker|native
+    mkdir -p "${native%/*}"
+    if [ "$1" = native ]; then touch $native; else rm -f $native; fi
+}
+
+runtime_option() { [ ! -e $native ] || echo --containerizers=native; }
+
 step_install() { # step_install PACKAGES
     local unwanted=()
     finish_dpkg
     [[ $1 != *zookeeper* ]] || change "${apt[@]}" --no-upgrade --no-install-recommends install zookeeper
     [[ $1 == *muster* ]] || return 0
     change "${apt[@]}" --no-upgrade --no-install-recommends install wireguard-tools # it recommends a kernel
+    if [ -e $native ]; then
+        change "${apt[@]}" --no-install-recommends install $staged
+        return
+    fi
     # apt does not see an engine from snap or from static binaries, and would add a second one.
     if command -v docker >/dev/null && ! dpkg-query --search "$(realpath "$(command -v docker)")" 2>/dev/null | grep -qv ^snapd:; then
         [ -n "$(installed_version docker.io)$(installed_version podman-docker)" ] || unwanted=(docker.io- podman-docker-)
     fi
     change "${apt[@]}" install $staged "${unwanted[@]}"
+}
+
+# Install what the package recommends, except for the engines. docker.io would have brought AppArmor and the certificates.
+step_install_native() {
+    local name wanted=()
+    finish_dpkg
+    for name in apparmor ca-certificates $(dpkg-query --show --showformat='${Recommends}' muster | tr , '\n' | awk '!/docker/ { print $1 }'); do
+        [[ $(apt-cache policy "$name") != *'Candidate: '[0-9]* ]] || wanted+=("$name")
+    done
+    change "${apt[@]}" --no-upgrade --no-install-recommends install "${wanted[@]}"
 }
 
 # A new recommendation could upgrade Docker, which would restart the tasks.
@@ -147,7 +174,8 @@ step_upgrade() {
 }
 
 step_init() { # step_init ADDRESS NAME
-    local options=()
+    local options=() runtime
+    runtime=$(runtime_option)
     if [ ! -e $secure/host.pem ]; then
         rm -f $secure/joining # of a join that has not begun
         touch $founding
@@ -155,8 +183,8 @@ step_init() { # step_init ADDRESS NAME
     elif [ -e $founding ]; then
         options=(--one-port "--address=$1")
     fi
-    change muster init --start --timeout=5m "${options[@]}"
-    rm -f $founding
+    change muster init --start --timeout=5m ${runtime:+"$runtime"} "${options[@]}"
+    rm -f $founding $native
 }
 
 # A join binds its token to a secret claim (lib/join/join_tokens.h). Doing that in advance makes the token worthless to anybody else:
@@ -185,11 +213,14 @@ step_invite() { # step_invite ROLE HOSTNAME CLAIM_DIGEST
 }
 
 step_join() { # step_join ROLE URL TOKEN
+    local runtime
+    runtime=$(runtime_option)
     if [[ $(muster help "$1" join) == *'TOKEN|-'* ]]; then
-        change muster "$1" join --timeout=5m -- "$2" - <<<"$3"
+        change muster "$1" join --timeout=5m ${runtime:+"$runtime"} -- "$2" - <<<"$3"
     else
         change muster "$1" join --timeout=5m -- "$2" "$3"
     fi
+    rm -f $native
 }
 
 step_credentials() {

@@ -18,7 +18,8 @@ const struct cli_command cli_area_setup[] = {
              "hosts before it changes any. All hosts become agents and gateways, and the "
              "first three also become masters. Run the command again to continue after "
              "an interruption, or to add hosts.",
-     .options = CLI_OPTIONS(CLI_PACKAGE, CLI_FIRST_ADDRESS, CLI_AS_CLUSTER),
+     .options =
+         CLI_OPTIONS(CLI_PACKAGE, CLI_FIRST_ADDRESS, CLI_CONTAINERIZERS, CLI_AS_CLUSTER),
      .least = 1,
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
@@ -45,7 +46,8 @@ const struct cli_command cli_area_setup[] = {
              "needs a password. Each NAME is an additional host name or address by which "
              "clients and other hosts reach this host. With --start, the command can be "
              "run again, and it also takes over a running single-master cluster.",
-     .options = CLI_OPTIONS(CLI_DIR, CLI_START, CLI_ADDRESS, CLI_ONE_PORT, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(
+         CLI_DIR, CLI_START, CLI_ADDRESS, CLI_CONTAINERIZERS, CLI_ONE_PORT, CLI_TIMEOUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
@@ -67,7 +69,7 @@ const struct cli_command cli_area_setup[] = {
      .text =
          "In a cluster created with 'muster init --start', this also starts the agent "
          "and waits for it, unless --dir is given. Run it again if it was interrupted.",
-     .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_CONTAINERIZERS, CLI_TIMEOUT),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,
@@ -93,7 +95,8 @@ const struct cli_command cli_area_setup[] = {
              "ZooKeeper, a master and an agent, and waits for them. The host may be an "
              "agent of the cluster already, or a master that was removed. Run it again "
              "if it was interrupted.",
-     .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_REPLACE_HOST, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(
+         CLI_DIR, CLI_ADDRESS, CLI_CONTAINERIZERS, CLI_REPLACE_HOST, CLI_TIMEOUT),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,

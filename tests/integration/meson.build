@@ -130,6 +130,7 @@ scripts = [
     ['header_limit', 300, 'root'],
     ['host_credentials', 600, 'root zookeeper'],
     ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
+    ['host_runtimes', 300, 'root'],
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
     ['hung_disk', 900, 'root zookeeper'],

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`muster setup` and `muster upgrade` with the single-file client, on hosts with a real sshd and the manual's firewall. The cluster begins with the package of 0.4.0."""
+"""`muster setup` and `muster upgrade` with the single-file client, on hosts with a real sshd and the manual's firewall. The cluster begins with the package of 0.5.0."""
 import contextlib
 import json
 import os
@@ -19,6 +19,7 @@ from cluster_life import PACKAGE, ask, leader, new_hosts, provide_package, relea
 sys.path.insert(0, str(ROOT / "tests/platforms"))
 from platform_kit import cached_folder, download  # noqa: E402
 
+OLD_RELEASE = "218d0b51"
 SUDO_PASSWORD = "it's a secret"
 THREE = "first free@host2 root@host3"
 WEB = {"id": "/web", "cmd": "echo hello >index.html; exec busybox httpd -f -p $PORT0", "instances": 3, "cpus": 0.1, "mem": 32, "portDefinitions": [{"name": "http"}],
@@ -50,7 +51,7 @@ def make_laptop():
     laptop, = machines.boot("laptop")
     call("dpkg-deb", "--extract", PACKAGE, "/run/unpacked")
     laptop.copy("/run/unpacked/usr/bin/muster", "/usr/local/bin/muster")
-    laptop.copy(released_package("afe6d770"), "muster.deb")
+    laptop.copy(released_package(OLD_RELEASE), "muster.deb")
     laptop.copy(PACKAGE, "new.deb")
     laptop.write(".ssh/config", "Host first\n HostName host1\n User root\nHost *\n BatchMode yes\n")
     laptop.run("ssh-keygen -q -N '' -t ed25519 -f .ssh/id_ed25519")
@@ -185,7 +186,25 @@ def hosts_become_a_cluster_and_are_upgraded():
         type_in(laptop, "muster upgrade new.deb first", 1, "does not belong to the cluster")
 
 
+@with_hosts
+def hosts_without_docker_become_native():
+    laptop = make_laptop()
+    hosts = [rent(f"host{number}", laptop) for number in (1, 2)]
+    trust(laptop, *hosts)
+    for host in hosts:
+        host.run("dpkg --purge docker.io")
+    setup = "muster setup first --containerizers=native"
+    type_in(laptop, setup, 1, "need Muster 0.6.0")
+    interrupt(laptop, f"{setup} --package=new.deb", "apt-get --quiet --yes --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold --no-upgrade")
+    type_in(laptop, "muster setup first --package=new.deb", says="With three hosts")
+    type_in(laptop, f"{setup} root@host2 --package=new.deb", says="keeps its runtime")
+    type_in(laptop, "muster setup first root@host2 --containerizers=docker", says="keeps its runtime")
+    for host in hosts:
+        check("--containerizers=native" in host.run("pgrep -af '[m]uster agent'") and host.attempt("command -v docker")[0] != 0, f"{host} is native")
+    check(ask(laptop, "status")["problems"] == [], "nothing is missing", ask(laptop, "status"))
+
+
 if __name__ == "__main__":
-    machines.isolate(sshd_and_sudo)
+    machines.isolate(sshd_and_sudo, lambda: released_package(OLD_RELEASE))
     provide_package()
-    cluster.main(hosts_become_a_cluster_and_are_upgraded)
+    cluster.main(hosts_become_a_cluster_and_are_upgraded, hosts_without_docker_become_native)
