@@ -1,6 +1,6 @@
 """The projects of tests/differential behave under Muster as under Docker Compose. The README there explains them.
 
-    with-dockerd python3 differential.py [--record] [PROJECT...]"""
+    with-dockerd python3 differential.py [--record | --native] [PROJECT...]"""
 import concurrent.futures
 import fnmatch
 import json
@@ -10,10 +10,13 @@ import runpy
 import sys
 import time
 
+import cluster
 from cluster import Failed
-from differential_kit import FOLDER, PEER, Project, one_host, plain_container, prepare_host
+from differential_kit import FOLDER, PEER, NativeHost, Project, one_host, plain_container, prepare_host
 
 RECORDED_SEEDS = range(4)
+SHORT_NATIVE = "connections", "mounts", "sharing"  # the projects that CI also runs on a native host
+REFUSED = {"refused": "yes"}  # the report of a project that needs an engine
 NOTHING = "(nothing)"
 
 
@@ -42,7 +45,7 @@ def run_all(names, c, seeds):
                 print(f"FAIL {name} under {'Muster' if c else 'Compose'}: {error}", flush=True)
                 return None
             print(f"ran  {name} under {'Muster' if c else 'Compose'} ({time.monotonic() - begin:.1f} s)", flush=True)
-            return p.report()
+            return REFUSED if p.is_refused else p.report()
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         return {name: report for name, report in zip(names, pool.map(run, names)) if report}
 
@@ -62,7 +65,16 @@ def differences(theirs, ours):
     return [(key, theirs.get(key, NOTHING), ours.get(key, NOTHING)) for key in sorted({*theirs, *ours}) if theirs.get(key) != ours.get(key)]
 
 
-def complaints(theirs, ours, is_whole):
+def is_of_engine(fact):
+    return re.search(r"(^|\.)engine[.-]", fact)
+
+
+def without_engine(reports):
+    """A native host has no engine that could be asked."""
+    return {name: {key: value for key, value in report.items() if not is_of_engine(key)} for name, report in reports.items()}
+
+
+def complaints(theirs, ours, is_whole, is_native):
     common, used = allowances(FOLDER), set()
     own = {name: allowances(FOLDER / name) for name in ours}
     for name in ours:
@@ -76,14 +88,16 @@ def complaints(theirs, ours, is_whole):
     for rule in sum(own.values(), common):
         if rule[2] not in rows_of_reference():
             yield f"the reference lacks the difference '{rule[2]}'"
-        if rule not in used and (is_whole or rule not in common):
+        if rule not in used and (is_whole or rule not in common) and not (is_native and is_of_engine(rule[0])):
             yield f"nothing needs the allowance {rule}"
 
 
 def main(words):
     os.umask(0o022)
-    chosen = [word for word in words if word != "--record"]
-    records = "--record" in words
+    chosen = [word for word in words if word not in ("--record", "--native")]
+    records, is_native = "--record" in words, "--native" in words
+    if is_native and cluster.IS_SHORT:
+        chosen = chosen or list(SHORT_NATIVE)
     if records and not PEER:
         return "--record needs COMPOSE_PEER."
     names = chosen or sorted(path.name for path in FOLDER.iterdir() if path.is_dir() and path.name != "image")
@@ -101,9 +115,13 @@ def main(words):
     theirs = theirs if PEER else recorded
     found = [f"{name}: {key} is recorded as {old!r}, but Compose gives {new!r}"
              for name in recorded.keys() & theirs.keys() for key, old, new in differences(recorded[name], theirs[name]) if old != NOTHING]
-    with one_host() as c:
+    with NativeHost(["probe"]) if is_native else one_host() as c:
         ours = run_all(list(theirs), c, seeds)
-    found += complaints(theirs, ours, not chosen)
+    if is_native:
+        compared = {name: report for name, report in ours.items() if report is not REFUSED}
+        found += complaints(without_engine(theirs), without_engine(compared), False, True)
+    else:
+        found += complaints(theirs, ours, not chosen, False)
     for text in found:
         print("FAIL", text)
     print(f"{len(ours)} of {len(names)} projects ran, with {sum(map(len, theirs.values()))} facts and {len(found)} complaints")

@@ -11,6 +11,7 @@ import tempfile
 
 import cluster
 from cluster import Cluster, check, wait
+from registry import Registry
 
 FOLDER = pathlib.Path(__file__).resolve().parents[1] / "differential"
 PEER = os.environ.get("COMPOSE_PEER")
@@ -47,12 +48,42 @@ def prepare_host():
     return visitor
 
 
-def one_host(resources="cpus:16;mem:16384;disk:200000;ports:[31000-31999]"):
-    prepare_host()
-    c = Cluster(flags=["--services", "--gateway", "--gateway_ip=0.0.0.0"], resources=resources)
-    c.processes[0].args.remove("--ip=127.0.0.1")
-    c.processes[0].args.append("--ip=0.0.0.0")
-    return c
+class Host(Cluster):
+    is_native = False
+
+    def __init__(self, resources="cpus:16;mem:16384;disk:200000;ports:[31000-31999]", agent_flags=(), **options):
+        prepare_host()
+        super().__init__(agent_flags=["--services", "--gateway", "--gateway_ip=0.0.0.0", *agent_flags], resources=resources, **options)
+        self.processes[-1].args.remove("--ip=127.0.0.1")
+        self.processes[-1].args.append("--ip=0.0.0.0")
+
+
+class NativeHost(Host):
+    """Its agent knows no engine. A registry takes the place of Docker Hub, and gets the engine's images by push()."""
+    is_native = True
+
+    def __init__(self, images, **options):
+        self.images, self.registry = images, Registry(has_password=False)
+        super().__init__(docker="", agent_flags=["--containerizers=native"], **options)
+
+    def __enter__(self):
+        self.registry.__enter__()
+        self.processes[-1].args.append(f"--docker_registry={self.registry.host}")
+        for name in self.images:
+            self.push(name)
+        return super().__enter__()
+
+    def __exit__(self, *error):
+        super().__exit__(*error)
+        self.registry.__exit__()
+
+    def push(self, name):
+        call("docker", "tag", name, f"{self.registry.host}/{name}")
+        call("docker", "push", f"{self.registry.host}/{name}")
+
+
+def one_host(*resources, **options):
+    return Host(*resources, **options)
 
 
 def engine_facts(container):
@@ -73,6 +104,7 @@ class Project:
 
     def __init__(self, name, c, seeds=()):
         self.name, self.c, self.seeds, self.said = name, c, seeds, ""
+        self.is_native, self.is_refused = getattr(c, "is_native", False), False
         self.muster = os.path.abspath(cluster.MUSTER)
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="muster-differential-")) / name
         self.dir.mkdir()
@@ -105,6 +137,8 @@ class Project:
 
     def image(self, name, steps):
         build(name, "-", f"FROM probe\n{steps}\n")
+        if self.is_native:
+            self.c.push(name)
 
     def command(self, *words):
         env = {**os.environ, "OUT": str(self.out), "DOCKER_BUILDKIT": "0", "MUSTER_URL": f"127.0.0.1:{self.c.api}" if self.c else ""}
@@ -125,6 +159,30 @@ class Project:
             status = self.command(PEER, "-f", file, *options, "-p", name, "up", "-d", "--remove-orphans")
         check(status == 0 or may_fail, f"{name} comes up:\n{self.said}")
         return status == 0
+
+    def check_refusal(self, setting):
+        """The project waits on a native host, and the list of apps names the setting."""
+        name = f"{self.name}-refused"
+        self.started.add(name)
+        elsewhere = tempfile.mkdtemp(dir="/dev/shm")  # the other services may start, and their reports do not count
+        status = self.command("env", f"OUT={elsewhere}", self.muster, "apply", "-f", "compose.yaml", "--name", name, "--network=private", "--detach")
+        check(status == 0, f"{name} is accepted", self.said)
+        wait(lambda: self.command(self.muster, "app", "list") == 0 and re.search(rf"/{name}/.*{setting}.* needs Docker", self.said), f"{name} names {setting}", every=0.3)
+        self.c.accepted("DELETE", f"/v2/groups/{name}?force=true")
+        wait(lambda: f"/{name}/" not in str(self.c.get("/v2/apps")), f"{name} is gone")
+
+    def needs_engine(self, setting):
+        """Returns whether the project ends here, because its host is native. It then has no facts to compare."""
+        if self.is_native:
+            self.check_refusal(setting)
+            self.is_refused = True
+        return self.is_refused
+
+    def avoid_engine(self, setting, old, new):
+        """On a native host, the project is refused for this setting, and goes on with another text in its file. `setting` and `old` are patterns."""
+        if self.is_native:
+            self.check_refusal(setting)
+            self.write("compose.yaml", re.sub(old, new, (self.dir / "compose.yaml").read_text()))
 
     def stop(self, service):
         words = (self.muster, "app", "scale", f"{self.name}/{service}", "0") if self.c else (PEER, "-p", self.name, "stop", service)
@@ -156,12 +214,31 @@ class Project:
         own = [row["Id"] for row in cluster.docker_containers() if any(mount.get("Source") == str(self.out) for mount in row["Mounts"])]
         return [found for status, found in (cluster.docker("GET", f"/containers/{each}/json") for each in own) if status == 200]
 
+    def pid_of(self, service, project=None):
+        """A process of the service's container, or None."""
+        project = project or self.name
+        if not self.is_native:
+            wanted = {"com.docker.compose.project": project, "com.docker.compose.service": service}
+            return next((each["State"]["Pid"] for each in self.containers() if wanted.items() <= each["Config"]["Labels"].items()), None)
+        for process in sorted(pathlib.Path("/proc").glob("[0-9]*"), key=lambda path: int(path.name)):
+            with contextlib.suppress(OSError):  # the process has exited, or is outside of a container
+                if f"MARATHON_APP_ID=/{project}/{service}".encode() in (process / "environ").read_bytes().split(b"\0") and (process / "root/out").samefile(self.out):
+                    return int(process.name)
+        return None
+
+    def execute(self, container, service, *words, project=None):
+        """The exit code of a command in a container. An engine finds the container by its name or id."""
+        if self.is_native:
+            return self.command(self.muster, "compose", "-p", project or self.name, "exec", "-T", service, *words)
+        return self.command("docker", "exec", container, *words)
+
     def look(self, name, containers):
         facts = {}
         for line in sorted(self.lines(f"{name}.look")):
             key, _, value = line.partition(" ")
             facts[key] = f"{facts[key]} | {value}" if key in facts else value
-        facts.update(engine_facts(next(each for each in containers if f"PROBE={name}" in each["Config"]["Env"])))
+        if not self.is_native:
+            facts.update(engine_facts(next(each for each in containers if f"PROBE={name}" in each["Config"]["Env"])))
         del facts["env.PROBE"]
         return {key: re.sub(r"\b([0-9a-f]{12}|[0-9a-f]{64})\b", "ID", value) for key, value in facts.items()}
 

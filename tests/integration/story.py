@@ -1,5 +1,8 @@
 """The life of an app on one machine, in Docker and natively: it is posted, runs, is scaled, has a killed task replaced, is changed and is stopped."""
+import contextlib
 import os
+import pathlib
+import re
 import signal
 import socket
 import tarfile
@@ -7,6 +10,7 @@ import time
 
 import cluster
 from cluster import Cluster, check, docker, docker_containers, wait
+from registry import Registry, busybox, entry, save_image
 
 NATIVE = {"id": "clock", "cmd": "echo started; while sleep 1; do date -u +%T; done", "cpus": 0.1, "mem": 32}
 
@@ -62,6 +66,24 @@ def an_app_of_2014_is_run_scaled_changed_and_deleted_in_docker():
             check(status == 204, "the engine kills the container", status)
         run_story(c, cluster.STORY, "ubuntu", kill_one, docker_containers)
         wait(lambda: docker_containers(running_only=False) == [], "not even an ended container is left", 60)
+
+
+def an_app_of_2014_runs_with_the_native_containerizer_alone():
+    def containers():
+        """The first processes of the containers that have the image's files."""
+        found = []
+        for process in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):  # the process has exited
+                if (process / "root/of-2014").exists() and re.search(r"(?m)^NSpid:.*\s1$", (process / "status").read_text()):
+                    found.append(process)
+        return found
+
+    def kill_one(_, task):
+        process, = (one for one in containers() if task["id"].encode() in (one / "environ").read_bytes())
+        os.kill(int(process.name), signal.SIGKILL)
+    with Registry(has_password=False) as registry, Cluster(docker="", agent_flags=["--containerizers=mesos", f"--docker_registry={registry.host}"]) as c:
+        registry.push(save_image(registry.dir / "image.tar", [busybox(entry("of-2014", b""))]), "libmesos/ubuntu")
+        run_story(c, cluster.STORY, "ubuntu", kill_one, containers)
 
 
 def a_native_app_is_run_scaled_changed_and_deleted():
@@ -199,7 +221,8 @@ def a_task_that_ends_while_muster_is_down_is_reported_with_its_status():
 
 
 if __name__ == "__main__":
-    tests = [a_native_app_is_run_scaled_changed_and_deleted, output_can_be_read_while_a_task_runs, a_task_survives_kills_of_a_separate_master_and_agent, an_app_runs_fifty_instances,
+    tests = [an_app_of_2014_runs_with_the_native_containerizer_alone,
+             a_native_app_is_run_scaled_changed_and_deleted, output_can_be_read_while_a_task_runs, a_task_survives_kills_of_a_separate_master_and_agent, an_app_runs_fifty_instances,
              a_task_that_ends_while_muster_is_down_is_reported_with_its_status, a_download_that_is_broken_off_leaves_nothing_open,
              fetched_files_belong_to_the_tasks_user]
     if cluster.DOCKER_SOCKET:

@@ -14,7 +14,7 @@ def run(p):
     p.image("probe-server", SERVER)
     p.up()
     p.wait_ready("server", "resolver")
-    pid = next(each["State"]["Pid"] for each in p.containers() if each["Args"][-1:] == ["resolver"])
+    pid = p.pid_of("resolver")
     names = Place("resolver", f"/proc/{pid}/ns/net", None).socket(UDP)
     names.bind(("0.0.0.0", 53))
     threading.Thread(target=serve_other_names, args=(names,), daemon=True).start()

@@ -3,12 +3,14 @@ from differential_kit import PEER
 
 
 def look_by_name(p):
-    wait(lambda: p.command("docker", "exec", "differential_hooked", "sh", "-c", "echo $VERSION $(ps | grep -c 'slee[p] 777')") == 0, "the container has its name")
+    wait(lambda: p.execute("differential_hooked", "hooked", "sh", "-c", "echo $VERSION $(ps | grep -c 'slee[p] 777')") == 0, "the container has its name")
     p.say("by-name", p.said.strip())
 
 
 def run(p):
     p.image("probe-hook", "ENV OTHER=image")
+    if p.needs_engine("hook"):
+        return
     p.up()
     for key in ("later.ready", "next", "below", "prepared"):
         p.wait(key)

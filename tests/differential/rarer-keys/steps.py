@@ -5,6 +5,7 @@ CURL = "curl", "-sf", "--noproxy", "*", "-m", "20"
 
 
 def run(p):
+    p.avoid_engine("memory", '"memory:/memory"', "{type: tmpfs, target: /memory}")
     p.up("--profile", "wanted")
     p.wait_ready()
     p.wait_ready("included")

@@ -2,7 +2,7 @@
 import random
 
 from cluster import check, wait
-from differential_kit import PEER, call
+from differential_kit import PEER
 from registry import Registry, busybox, entry, save_image
 
 FIRST_SEED = 9998  # the recorded sequence: it edits before its pull, and moves the tag and restarts before the next `up`
@@ -36,13 +36,16 @@ class Sequence:
         self.image = self.registry.push(archive, f"{self.name}:live")
 
     def containers(self):
+        if self.p.is_native:
+            return {name: None for name in SERVICES if self.p.pid_of(name, self.name)}
         return {name: each["Id"] for each in self.p.containers() for name in SERVICES if f"NAME={name}" in each["Config"]["Env"]}
 
     def crash(self):
         starts = len(self.p.lines("_starts"))
-        self.p.command("docker", "exec", self.containers()[self.dice.choice(SERVICES)], "kill", "-USR1", "1")
+        name = self.dice.choice(SERVICES)
+        self.p.execute(self.containers()[name], name, "kill", "-USR1", "1", project=self.name)
         self.p.wait("_starts", starts + 1)
-        wait(lambda: len(self.containers()) == len(SERVICES), "the engine lists the container")
+        wait(lambda: len(self.containers()) == len(SERVICES), "the container runs again")
 
     def take(self, step):
         """Return the exit code."""
@@ -61,7 +64,8 @@ class Sequence:
         if step in ("stop", "down", "remove"):
             yield "last-request", " ".join(self.p.lines("_last_request"))
         for name, container in self.containers().items():
-            version, edit, host_name, lines = call("docker", "exec", container, "sh", "-c", LOOK).split()
+            wait(lambda: self.p.execute(container, name, "sh", "-c", LOOK, project=self.name) == 0, f"a command runs in {name}")
+            version, edit, host_name, lines = self.p.said.split()
             is_same = self.host_names.get(name, host_name) == host_name
             self.host_names[name] = host_name
             yield f"{name}.runs", f"image {version}, edit {edit}"

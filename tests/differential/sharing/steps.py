@@ -2,6 +2,8 @@ from cluster import wait
 
 
 def run(p):
+    if p.needs_engine("network"):
+        return
     for version in "12":
         p.write(".env", f"VERSION={version}")
         p.up()
