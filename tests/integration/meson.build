@@ -6,6 +6,7 @@
 #     release  a commit. The script finds its `muster` in MUSTER_TEST_OLD_BINARY
 #     long_release  the same, for a script whose short form does not use that version. Only the long form builds it
 #     env      more variables
+native_drill = '--project=wordpress --project=django release backup restore:all switch:db move:db release backup switch:web restore:all'.split()
 scripts = [
     ['access', 300, 'root docker'],
     ['addresses', 900, 'root'],
@@ -73,10 +74,13 @@ scripts = [
     ['deploying_machines', 900, 'root docker', {'long_release': 'afe6d770'}],
     ['deploy_guides', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
+    ['differential_native', 900, 'root docker compose_peer', {'script': 'differential', 'args': ['--native']}],
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],
     ['draining', 300, 'root'],
     ['drills', 7200, 'root package long drills', {'script': '../package/drills'}],
+    ['drills_native', 7200, 'root package long drills', {'script': '../package/drills', 'args': native_drill, 'env': ['MUSTER_TEST_RUNTIME=native']}],
+    ['drills_mixed', 7200, 'root package long drills', {'script': '../package/drills', 'args': native_drill, 'env': ['MUSTER_TEST_RUNTIME=mixed']}],
     ['engine_changes', 300, 'root docker docker_28'],
     ['examples', 300, 'root docker'],
     ['executor_plugins', 300, 'root'],
@@ -235,7 +239,8 @@ scripts = [
     ['story', 600, 'root docker docker_28'],
     ['postgres_archive', 3000, 'root docker long', {'script': '../package/postgres_archive', 'downloads': true}],
     ['postgres_faults', 3000, 'root docker long', {'script': '../package/postgres_faults', 'downloads': true}],
-    ['standby', 4500, 'root package long', {'script': '../package/standby'}],
+    ['standby', 4500, 'root package long', {'script': '../package/standby', 'args': ['address_and_database_survive_a_dead_host']}],
+    ['standby_native', 4500, 'root package long', {'script': '../package/standby', 'args': ['the_database_follows_a_switch_of_runtimes'], 'env': ['MUSTER_TEST_RUNTIME=native']}],
     ['standby_short', 1200, 'root docker zookeeper', {'script': '../package/standby_short', 'downloads': true}],
     ['story_of_2014', 1200, 'root package'],
     ['task_containers', 300, 'root docker docker_28'],

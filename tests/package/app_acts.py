@@ -315,6 +315,11 @@ def reboot(scene, host):
     drill_acts.reboot(scene, host)
 
 
+def switch(scene, host):
+    disturb(scene, "all")
+    drill_acts.switch(scene, host)
+
+
 def new_host(scene, host):
     disturb(scene, "all")
     scene.site.releases.clear()
@@ -323,4 +328,4 @@ def new_host(scene, host):
 
 
 ACTS = {act.__name__: act for act in (release, bad_release, pull, bad_image, setting, variable, up, recreate, clone, login, rollback, scale, restart, stop_start,
-                                      down_up, down_volumes, look, work_inside, backup, restore, move, reboot, new_host, drill_acts.upgrade)}
+                                      down_up, down_volumes, look, work_inside, backup, restore, move, reboot, switch, new_host, drill_acts.upgrade)}

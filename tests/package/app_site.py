@@ -81,9 +81,14 @@ class AppSite(Site):
         self.commit()
         return AppScene(self, step)
 
-    def read_container(self, process, host, name):
-        config = json.loads((Machine(host).disk / "docker/containers" / name / "config.v2.json").read_text())["Config"]
-        service, environment = config["Labels"].get("com.docker.compose.service"), dict(line.split("=", 1) for line in config["Env"] or ())
+    def read_container(self, process, host, docker_id):
+        if docker_id:
+            config = json.loads((Machine(host).disk / "docker/containers" / docker_id / "config.v2.json").read_text())["Config"]
+            service, lines = config["Labels"].get("com.docker.compose.service"), config["Env"] or ()
+        else:  # PostgreSQL overwrites its environment, but the sandbox's path has the task's id
+            task = re.search(rf"/executors/shop_({'|'.join(self.SERVICES)})\.", (process / "mountinfo").read_text())
+            service, lines = task and task[1], (process / "environ").read_text(errors="replace").split("\0")
+        environment = dict(line.split("=", 1) for line in lines if "=" in line)
         facts = {name.lower(): environment[name] for name in ("SETTING", "GREETING") if name in environment}
         if service in self.IMAGES:
             facts[f"image of {service}"] = (process / "root/build").read_text()
@@ -95,7 +100,7 @@ class AppSite(Site):
         found = []
         for process in sorted(pathlib.Path("/proc").glob("[0-9]*")):
             with contextlib.suppress(OSError):  # the process has exited
-                scope = re.search(r"/(host\d)/.*/docker-(\w+)\.scope", (process / "cgroup").read_text())
+                scope = re.search(r"/(host\d)/.*/(?:docker-(\w+)\.scope|muster\.slice/native/)", (process / "cgroup").read_text())
                 if scope and re.search(r"^NSpid:.*\s1$", (process / "status").read_text(), re.M):
                     found.append(self.read_container(process, *scope.groups()))
         return [one for one in found if one.app]  # the agent has short-lived containers of its own

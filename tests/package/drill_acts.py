@@ -3,7 +3,7 @@ import json
 import time
 
 from machines import ADDRESSES, Machine
-from cluster_life import PACKAGE, printed_join
+from cluster_life import PACKAGE, drain_command, is_native, printed_join, switch_command
 from drill_plan import SIGNALS
 from drill_rules import Backup
 from drill_site import APPLY, DISK, facts_of, instances
@@ -155,6 +155,16 @@ def reboot(scene, host):
         scene.find(3, f"`muster node reboot` is done without a reboot\n{host}")
 
 
+def switch(scene, host):
+    """The host gets the other runtime, and keeps its volumes."""
+    scene.blame(f"{host}|{DATABASE}")
+    insist(scene, drain_command(host))
+    insist(scene, switch_command(host), host)
+    if is_native(host):
+        insist(scene, "systemctl disable --now docker.socket docker", host)
+    insist(scene, f"muster node undrain {host}")
+
+
 def new_host(scene, old):
     """It takes the place of the target, which is retired."""
     site = scene.site
@@ -189,4 +199,4 @@ def upgrade(scene, host):
         scene.find(3, f"an upgrade has restarted instances\n{before}\n{site.instances()}")
 
 
-ACTS = {act.__name__: act for act in (release, bad_release, new_name, rollback, scale, secret, down_up, backup, restore, move, reboot, new_host, upgrade)}
+ACTS = {act.__name__: act for act in (release, bad_release, new_name, rollback, scale, secret, down_up, backup, restore, move, reboot, switch, new_host, upgrade)}

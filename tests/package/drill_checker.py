@@ -8,6 +8,7 @@ import re
 import socket
 import time
 
+from cluster_life import is_native
 from drill_acts import Stuck, backup, type_in
 import drill_rules as rules
 from drill_site import facts_of, instances
@@ -202,6 +203,8 @@ def leftovers_on(site, host, running):
              "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | cut -f2",
              "images": "docker images -q --no-trunc", "helpers": "ps -o pid=,args= -C restic,rsync,lego,ssh || true",
              "daemons": COUNT_DESCRIPTORS}
+    if is_native(host):
+        looks |= {"containers": "ls /var/lib/muster/agent/containers 2>/dev/null || true", "images": "true"}
     status, output = host.attempt("\necho ====\n".join(looks.values()))
     if status != 0:
         return [f"{host} cannot be searched for leftovers\n{output[-500:]}"]

@@ -5,6 +5,7 @@ import shutil
 import urllib.parse
 import uuid
 
+from cluster_life import is_native
 from drill_site import FLOATING_IP, instances
 from machines import call
 
@@ -86,6 +87,9 @@ def when_on(host, command):
 
 @contextlib.contextmanager
 def docker_stop(site, host):
+    if is_native(host):
+        yield f"{host} has no engine"
+        return
     when_on(host, "systemctl stop docker.socket docker")
     yield rf"(?=.*{host})(?=.*(Docker|engine))"
     when_on(host, "systemctl start docker")

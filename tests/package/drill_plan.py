@@ -23,6 +23,7 @@ ACTS = {
     "reboot": Act(2, HOST, {"hosts"}),
     "new_host": Act(1, HOST, {"hosts", "place"}),
     "upgrade": Act(0, (), {"hosts"}),
+    "switch": Act(0, HOST, {"hosts", "place"}),  # only a named step, so that the seeds keep their steps
 }
 # A fault with `needs` is only noticed by one of these acts. It lasts one of its `seconds`: the rule for the status needs more than 15, and a host is given up after 75.
 Fault = collections.namedtuple("Fault", "weight targets seconds needs")
@@ -142,7 +143,7 @@ def plan_of_application(services, pulled, with_data):
         "backup": Act(3, (), {"rows"}),
         "restore": Act(3, ("all", *with_data), everything),
         "move": Act(5, with_data, {"place"}),
-        **{name: ACTS[name] for name in ("reboot", "new_host", "upgrade")},
+        **{name: ACTS[name] for name in ("reboot", "new_host", "upgrade", "switch")},
     }
     faults = {name: fault for name, fault in FAULTS.items() if name not in ("failing_instance", "silent_ca")}
     faults |= dict.fromkeys(SIGNALS, Fault(6, (), (0,), tuple(name for name in acts if name != "upgrade")))

@@ -21,7 +21,7 @@ from acme_kit import Authority
 from alert_kit import Webhook
 from both_servers import files, postgres_image
 from cluster import check, wait
-from cluster_life import PACKAGE, ask, check_cluster, new_hosts, printed_join, provide_package, step, with_hosts
+from cluster_life import PACKAGE, ask, check_cluster, give_runtime, is_native, new_hosts, printed_join, provide_package, step, with_hosts
 from compose_projects import image
 from customers import SITE, Customers
 from registry import save_image
@@ -75,14 +75,18 @@ def enter(host, command, status=0, text=""):
 
 
 def rent(*names, package=PACKAGE, disk=None):
-    """New hosts, with Docker running as after its installation."""
+    """New hosts, with Docker running as after its installation, unless they are native."""
     def prepare(name):
         host, = new_hosts(name, disk=disk)
         host.copy(package, "muster.deb")
         host.write("/etc/resolv.conf", f"nameserver {VISITOR}\n")
         host.write("/etc/docker/daemon.json", json.dumps({"insecure-registries": [f"http://{REGISTRY}"]}))  # BuildKit needs the scheme
-        host.run("systemctl enable --now docker")
+        host.write("/etc/containers/registries.conf.d/test.conf", f'[[registry]]\nlocation = "{REGISTRY}"\ninsecure = true\n')
         enter(host, "apt install -y ./muster.deb zookeeper")
+        if package == PACKAGE:
+            give_runtime(host)
+        if not is_native(host):
+            host.run("systemctl enable --now docker")
         return host
     with concurrent.futures.ThreadPoolExecutor() as pool:
         return list(pool.map(prepare, names))

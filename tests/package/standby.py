@@ -11,7 +11,7 @@ from machines import VISITOR, call
 import cluster
 from both_servers import postgres_image
 from cluster import check, wait
-from cluster_life import ask, join, provide_package, step, with_hosts
+from cluster_life import ask, drain_command, join, provide_package, step, switch_command, with_hosts
 from first_year import REGISTRY
 from howto import Page
 from power_cuts import without
@@ -312,7 +312,38 @@ def address_and_database_survive_a_dead_host():
                 site.book.audit()
 
 
+def the_primarys_host_switches(site):
+    def switch():
+        site.desk.run(drain_command(host), 600)
+        host.run(switch_command(host))
+        site.desk.run(f"muster node undrain {host}")
+    host, before = site.primary(), volumes(site, "used")
+    print(f"NUMBER gap of a switch: {site.planned(switch).gap():.1f} s", flush=True)
+    check(len(before) >= 3 and sorted(volumes(site, "used")) == sorted(before), "the instances keep their volumes", before, volumes(site, "used"))
+    site.move_primary(host)
+
+
+def a_release_restarts_all_instances(site):
+    site.planned(site.release)
+
+
+@with_hosts
+def the_database_follows_a_switch_of_runtimes():
+    """After the first switch, the cluster is mixed. The second one is the way back."""
+    site = Site(rate=4)
+    with sftp_server(SFTP, VISITOR), site.logs_after_failure():
+        with step("three masters, a floating address and the database"):
+            site.set_up()
+            site.deploy()
+            site.wait_until_whole()
+        for part in (take_orders, the_backup_proves_itself, a_release_restarts_all_instances, a_restore_brings_deleted_orders_back, the_primarys_host_switches,
+                     a_release_restarts_all_instances, a_restore_brings_deleted_orders_back, the_primarys_host_switches):
+            with step(part.__name__.replace("_", " ")):
+                part(site)
+                site.book.audit()
+
+
 if __name__ == "__main__":
     machines.isolate(debian_image)
     provide_package()
-    cluster.main(address_and_database_survive_a_dead_host)
+    cluster.main(address_and_database_survive_a_dead_host, the_database_follows_a_switch_of_runtimes)

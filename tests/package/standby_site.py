@@ -12,7 +12,7 @@ import time
 import machines
 from machines import ROOT, Machine, call
 from cluster import check, wait
-from cluster_life import PACKAGE, ask, join, leader, new_hosts, voters
+from cluster_life import PACKAGE, ask, give_runtime, is_native, join, leader, new_hosts, voters
 from first_year import REGISTRY, python_image
 from howto import Page
 from orders import SITE, Book, Client
@@ -57,7 +57,9 @@ def archive_settings(url, folder):
 
 def new_host(name):
     host, = new_hosts(name, package=PACKAGE)
-    host.run("systemctl enable --now docker")
+    give_runtime(host)
+    if not is_native(host) or name == "host1":  # people build their images there
+        host.run("systemctl enable --now docker")
     return host
 
 
@@ -201,5 +203,6 @@ class Site:
             for host in self.hosts:
                 if host.init():
                     logs = "for id in $(docker ps -aq --filter label=com.docker.compose.service=db); do docker logs --tail=60 $id; done"
+                    logs = "muster compose -p shop logs --tail=60 db" if is_native(host) else logs
                     print(f"==== {host}\n{host.attempt(f'set +e; {logs}; muster status; muster task list', 60)[1]}", flush=True)
             raise
