@@ -41,6 +41,7 @@ long leftovers_find(const struct mu_container_spec *spec)
         return 0;
     }
     long found = 0;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): only this thread uses the stream */
     for (const struct dirent *e; found == 0 && (e = readdir(proc)) != NULL;) {
         int64_t number = 0;
         long pid = mu_parse_i64(e->d_name, &number, NULL) == 0 ? (long)number : 0;
