@@ -1,5 +1,6 @@
 /* Small parts of the store of images: names, the image's configuration, error messages
  * of tools such as skopeo, the choice of the image to remove, and reading a file. */
+#include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,9 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "credentials/digest.h"
 #include "images/codec_image.h"
+#include "images/layout.h"
 #include "images/name.h"
 #include "images/shelf.h"
 #include "images/stock.h"
@@ -271,6 +274,65 @@ static void a_directory_is_refused_as_not_a_regular_file(void **state)
     assert_string_equal(err.text, "read '.': not a regular file");
 }
 
+/* ---- the layout that skopeo writes ---- */
+
+static void
+put_file(const char *dir, const char *prefix, const char *name, const char *text)
+{
+    char path[256];
+    (void)snprintf(path, sizeof(path), "%s/layout/%s%s", dir, prefix, name);
+    FILE *file = fopen(path, "we");
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0);
+    assert_int_equal(fclose(file), 0);
+}
+
+static void
+put_blob(const char *dir, const char *text, bool is_honest, struct nat_blob *out)
+{
+    nat_digest_of(text, is_honest ? strlen(text) : 1, out->digest);
+    put_file(dir, "blobs/sha256/", out->digest, text);
+}
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    (void)st;
+    (void)type;
+    (void)at;
+    return remove(path);
+}
+
+static void a_blob_that_does_not_match_its_digest_is_refused(void **state)
+{
+    static const struct {
+        bool is_config_honest, is_manifest_honest;
+        int code;
+    } cases[] = {
+        {true, true, 0}, {false, true, MU_E_INVALID}, {true, false, MU_E_INVALID}};
+    const struct mu_strings none = {0};
+    (void)state;
+    assert_int_equal(digest_start(NULL), 0);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char dir[] = "/tmp/muster-layout-XXXXXX";
+        assert_non_null(mkdtemp(dir));
+        assert_int_equal(nat_layout_create(dir, &none, NULL), 0);
+        struct nat_blob config = {.type = NAT_BLOB_CONFIG};
+        struct nat_blob manifest = {.type = NAT_BLOB_MANIFEST};
+        mu_auto_free char *config_text = nat_encode_config(&none);
+        put_blob(dir, config_text, cases[i].is_config_honest, &config);
+        mu_auto_free char *manifest_text = nat_encode_manifest(&config, NULL, 0);
+        put_blob(dir, manifest_text, cases[i].is_manifest_honest, &manifest);
+        mu_auto_free char *index = nat_encode_index(&manifest);
+        put_file(dir, "", "index.json", index);
+
+        struct nat_layout_image image = {0};
+        int rc = nat_layout_read(dir, &image, NULL);
+        nat_layout_image_release(&image);
+        assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+        assert_int_equal(rc, cases[i].code);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +345,7 @@ int main(void)
         cmocka_unit_test(a_tools_error_is_its_last_output_line_without_the_log_prefix),
         cmocka_unit_test(the_oldest_unused_image_is_removed_first),
         cmocka_unit_test(a_directory_is_refused_as_not_a_regular_file),
+        cmocka_unit_test(a_blob_that_does_not_match_its_digest_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,10 +22,10 @@
 
 #define A16 "aaaaaaaaaaaaaaaa"
 #define B16 "bbbbbbbbbbbbbbbb"
-#define C16 "cccccccccccccccc"
-/* The digest of the image's configuration. The scripts report the same digests for every
- * image name. */
-#define CONFIG C16 C16 C16 C16
+/* The SHA-256 of the manifest and of the configuration that the script writes. The store
+ * verifies both. The scripts report the same digests for every image name. */
+#define MANIFEST "5626a9a270a8c9d84d86598402562aa32ccb166532a8bb8396fc2fe791098cfe"
+#define CONFIG "f6a2f17f917a7c271a302f5c211d5812f2cb5b3f993361ce3c9aaff28e50b25a"
 #define ARCHIVE B16 B16 B16 B16
 
 /* The shell function `step` records a call, and then fails or hangs if the test has asked
@@ -49,11 +49,11 @@ static const char skopeo[] =
     "*copy*)\n"
     "  step copy\n"
     "  mkdir -p layout/blobs/sha256\n"
-    "  echo '{\"manifests\":[{\"digest\":\"sha256:" A16 A16 A16 A16 "\"}]}' "
+    "  echo '{\"manifests\":[{\"digest\":\"sha256:" MANIFEST "\"}]}' "
     ">layout/index.json\n"
     "  echo '{\"config\":{\"digest\":\"sha256:" CONFIG "\"},"
     "\"layers\":[{\"digest\":\"sha256:" ARCHIVE "\"}]}' "
-    ">layout/blobs/sha256/" A16 A16 A16 A16 "\n"
+    ">layout/blobs/sha256/" MANIFEST "\n"
     "  echo '{\"config\":{\"Cmd\":[\"sh\"],\"User\":\"u\"},"
     "\"rootfs\":{\"diff_ids\":[\"sha256:" ARCHIVE "\"]}}' >layout/blobs/sha256/" CONFIG
     "\n"

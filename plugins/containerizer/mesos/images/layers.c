@@ -7,10 +7,10 @@
 #include "credentials/digest.h"
 #include "kit/alloc.h"
 
-void nat_digest_of(const char *text, char out[static NAT_DIGEST_SIZE])
+void nat_digest_of(const char *text, size_t len, char out[static NAT_DIGEST_SIZE])
 {
     struct digest digest;
-    digest_of(text, strlen(text), &digest);
+    digest_of(text, len, &digest);
     for (size_t i = 0; i < DIGEST_SIZE; i++) {
         (void)snprintf(out + 2 * i, 3, "%02x", digest.bytes[i]); /* fits */
     }
@@ -34,7 +34,7 @@ struct nat_layers nat_layers_plan(const struct mu_strings *diff_ids, size_t limi
         if (!mu_buf_ok(&text)) {
             abort(); /* out of memory: a key of a cut text would name other files */
         }
-        nat_digest_of(mu_buf_str(&text), layer->key);
+        nat_digest_of(mu_buf_str(&text), text.len, layer->key);
     }
     return layers;
 }

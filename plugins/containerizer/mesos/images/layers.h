@@ -28,6 +28,6 @@ struct nat_layers { /* the lowest first */
 struct nat_layers nat_layers_plan(const struct mu_strings *diff_ids, size_t limit);
 
 /* The SHA-256 of a text. Needs digest_start(). */
-void nat_digest_of(const char *text, char out[static NAT_DIGEST_SIZE]);
+void nat_digest_of(const char *text, size_t len, char out[static NAT_DIGEST_SIZE]);
 
 #endif

@@ -91,6 +91,24 @@ bool nat_layout_drop_placeholders(const char *dir,
 
 /* ---- the copied image ---- */
 
+/* A file's name in the layout proves nothing. skopeo names a signed manifest of schema 1
+ * by the digest of its signature's payload, and the sender chooses that payload. */
+static int verify_blob(const char *text,
+                       size_t len,
+                       const char *digest,
+                       const char *what,
+                       struct mu_error *err)
+{
+    char actual[NAT_DIGEST_SIZE];
+    nat_digest_of(text, len, actual);
+    if (strcmp(actual, digest) != 0) {
+        return mu_fail(err, MU_E_INVALID,
+                       "the image's %s does not match its digest sha256:%s", what,
+                       digest);
+    }
+    return 0;
+}
+
 static int
 read_manifest(const char *dir, struct nat_layout_image *out, struct mu_error *err)
 {
@@ -105,16 +123,21 @@ read_manifest(const char *dir, struct nat_layout_image *out, struct mu_error *er
     mu_auto_free char *path = blob_path(dir, digest);
     mu_auto_free char *text = NULL;
     rc = nat_shelf_read(path, &text, &len, err);
-    return rc < 0 ? rc : nat_decode_manifest(text, len, out->digest, &out->blobs, err);
+    if (rc == 0) {
+        rc = nat_decode_manifest(text, len, out->digest, &out->blobs, err);
+    }
+    /* Verify last, because an honest manifest of schema 1 must be reported as such. */
+    return rc < 0 ? rc : verify_blob(text, len, digest, "manifest", err);
 }
 
 /* The digest of the configuration identifies the whole image, because the configuration
- * contains the digests of all archives. skopeo has verified the configuration. */
+ * contains the digests of all archives. */
 int nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_error *err)
 {
     struct nat_layout_image image = {0};
     int rc = read_manifest(dir, &image, err);
     if (rc < 0) {
+        nat_layout_image_release(&image);
         return rc;
     }
     mu_auto_free char *path = blob_path(dir, image.digest);
@@ -122,6 +145,9 @@ int nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_err
     struct nat_image_config config = {0};
     size_t len = 0;
     rc = nat_shelf_read(path, &text, &len, err);
+    if (rc == 0) {
+        rc = verify_blob(text, len, image.digest, "configuration", err);
+    }
     if (rc == 0) {
         /* Refuse a bad configuration now, and not at each launch. */
         rc = nat_decode_config(text, len, &config, err);
@@ -189,7 +215,7 @@ static int link_archive_into(const char *dir,
 static int
 write_blob(const char *dir, const char *text, struct nat_blob *out, struct mu_error *err)
 {
-    nat_digest_of(text, out->digest);
+    nat_digest_of(text, strlen(text), out->digest);
     out->size_bytes = (int64_t)strlen(text);
     mu_auto_free char *name = blob_path(".", out->digest);
     return write_below(dir, name, text, err);

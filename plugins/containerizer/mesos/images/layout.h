@@ -32,7 +32,9 @@ bool nat_layout_drop_placeholders(const char *dir,
                                   const struct nat_layout_image *image,
                                   const struct nat_layer *layer);
 
-/* Read what skopeo has copied. MU_E_UNSUPPORTED: the manifest has Docker's schema 1. */
+/* Read what skopeo has copied, and verify the digests of the manifest and the
+ * configuration. Needs digest_start(). MU_E_UNSUPPORTED: the manifest has Docker's
+ * schema 1. */
 MU_NODISCARD int
 nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_error *err);
 /* Create N/layout. *out_needs_gzip: umoci cannot read the compression of an archive. */

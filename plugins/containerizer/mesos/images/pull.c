@@ -264,6 +264,15 @@ static void on_image_read(void *arg)
     go_on(p, p->code, p->err.text, p->is_pinned ? SAVE : PROBE);
 }
 
+static void begin_read(struct nat_pull *p)
+{
+    if (digest_start(&p->err) < 0) {
+        finish(p, MU_E_UNAVAILABLE, p->err.text);
+        return;
+    }
+    plug_jobs_work(&p->s->n->jobs, read_image, on_image_read, p);
+}
+
 /* Where a layer is: in the store, or in the pull's directory. The caller frees it. */
 static char *layer_dir(const struct nat_pull *p, size_t index)
 {
@@ -288,10 +297,6 @@ static void on_layers_held(void *arg, int status, const char *text)
 
 static void hold_layers(struct nat_pull *p)
 {
-    if (digest_start(&p->err) < 0) {
-        finish(p, MU_E_UNAVAILABLE, p->err.text);
-        return;
-    }
     p->layers = nat_layers_plan(&p->image.diff_ids, p->can_stack ? NAT_LAYERS_MAX : 1);
     nat_store_hold(p->s, &p->layers, on_layers_held, p);
 }
@@ -652,7 +657,7 @@ static void begin_step(struct nat_pull *p, enum step step)
         copy(p);
         break;
     case READ:
-        plug_jobs_work(jobs, read_image, on_image_read, p);
+        begin_read(p);
         break;
     case PROBE:
         probe(p);
