@@ -64,6 +64,7 @@ def the_user_is_looked_up_through_the_layers():
     users = b"app:x:77:78::/:/bin/sh\n"
     images = {"replaced": ([[entry("etc/passwd", users)], [entry("etc/other", b"")]], "77"),
               "linked": ([[entry("real/users", users)], [entry("etc/passwd", link="../../real/./users")]], "77"),
+              "deep": ([[entry("d/" * 100 + "users", users)], [entry("etc/passwd", link="/d" * 100 + "/users")]], None),
               "deleted": ([[entry("etc/passwd", users)], [entry("etc/.wh.passwd", b"")]], None),
               "remade": ([[entry("etc/passwd", users)], [entry(".wh.etc", b""), entry("etc/other", b"")]], None)}
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder, Cluster([f"--docker_registry={folder}"], docker="") as c:
@@ -72,7 +73,7 @@ def the_user_is_looked_up_through_the_layers():
             if uid:
                 check(run(c, name, name, cmd="id -u; exec sleep 1000").strip() == uid, "the user of the upper layer counts", name)
             else:
-                check("is not in its /etc/passwd" in failure_of(c, name, name), "a removed file stays hidden", name)
+                check("is not in its /etc/passwd" in failure_of(c, name, name), "a removed or too deep file is not found", name)
 
 
 def known_layers_are_neither_downloaded_nor_unpacked_again():

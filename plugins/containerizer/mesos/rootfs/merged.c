@@ -11,10 +11,17 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "helper/inside.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 
-enum { MERGED_LINKS_MAX = 40 }; /* as in the kernel */
+enum {
+    MERGED_LINKS_MAX = 40, /* as in the kernel */
+    /* Each lookup starts at the root of each layer, so it costs as many steps as its path
+     * has components. Without a limit, links in deep directories would occupy a thread
+     * of the agent for hours. */
+    MERGED_STEPS_MAX = 2048,
+};
 
 static bool is_whiteout(int fd)
 {
@@ -72,13 +79,34 @@ static void drop_last_name(char *path)
     *(slash != NULL ? slash : path) = '\0';
 }
 
+static size_t count_components(const char *path)
+{
+    size_t count = 0;
+    for (; *path != '\0'; path++) {
+        count += *path == '/';
+    }
+    return count;
+}
+
+static int open_in_only_layer(const char *layer, const char *path)
+{
+    int root = open(layer, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int fd = root < 0 ? -1 : nat_inside_open(root, path);
+    plug_close(root);
+    return fd;
+}
+
 int nat_merged_open(const struct mu_strings *layers, const char *path)
 {
+    if (layers->count == 1) {
+        return open_in_only_layer(layers->v[0], path);
+    }
     char done[PATH_MAX] = ""; /* the resolved part: "/a/b" */
     mu_auto_free char *target = plug_alloc(PATH_MAX);
     mu_auto_free char *todo = plug_strdup(path);
     char *rest = todo;
     int links = 0;
+    size_t steps = 0;
     for (const char *name; (name = strsep(&rest, "/")) != NULL;) {
         if (name[0] == '\0' || strcmp(name, ".") == 0) {
             continue;
@@ -92,6 +120,10 @@ int nat_merged_open(const struct mu_strings *layers, const char *path)
             return -1;
         }
         (void)snprintf(done + len, sizeof(done) - len, "/%s", name); /* fits */
+        steps += count_components(done);
+        if (steps > MERGED_STEPS_MAX) {
+            return -1;
+        }
         int fd = open_topmost(layers, done);
         if (fd < 0) {
             return -1;

@@ -19,12 +19,17 @@ static char *read_user_file(const struct mu_strings *layers, const char *path)
     if (place >= 0 && fstat(place, &st) == 0 && S_ISREG(st.st_mode) &&
         st.st_size <= PLUG_USER_FILE_MAX) {
         /* An O_PATH descriptor cannot be read. So open the same file again through
-         * /proc. */
+         * /proc. Without O_NONBLOCK, a container could stall this call with a lease. */
         char self[48];
         (void)snprintf(self, sizeof(self), "/proc/self/fd/%d", place); /* fits */
+        int fd = open(self, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
         text = plug_alloc((size_t)st.st_size + 1);
-        if (plug_read_file(AT_FDCWD, self, text, (size_t)st.st_size + 1) < 0) {
+        ssize_t len = fd < 0 ? -1 : plug_read_fd(fd, text, (size_t)st.st_size);
+        plug_close(fd);
+        if (len < 0) {
             free(mu_steal(&text));
+        } else {
+            text[len] = '\0';
         }
     }
     plug_close(place);
