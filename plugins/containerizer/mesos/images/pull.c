@@ -70,6 +70,7 @@ struct nat_pull {
     enum form form;
     struct nat_tool *tool; /* NULL: this step runs no program */
     char *dir;             /* in work/ */
+    int dir_fd;            /* for sync_files(); -1: not open */
     char *source;          /* the image's name by its digest; NULL: not known yet */
     char digest[NAT_DIGEST_SIZE];
     bool is_pinned;    /* the store has the image already */
@@ -112,6 +113,7 @@ static void pull_free(struct nat_pull *p)
     free(p->login);
     free(p->origin);
     free(p->dir);
+    plug_close(p->dir_fd);
     free(p->source);
     nat_layout_image_release(&p->image);
     free(p->layers.v);
@@ -216,6 +218,12 @@ static void prepare(void *arg)
     struct nat_pull *p = arg;
     p->code = nat_shelf_make_work(&p->s->shelf, &p->dir, &p->err);
     p->may_head = p->folder == NULL && nat_head_is_allowed();
+    /* syncfs() reports a write error once for each open file, and only if the error came
+     * after open(). So each pull has its own descriptor, from before its first write. */
+    if (p->code == 0 && (p->dir_fd = open(p->dir, O_RDONLY | O_CLOEXEC)) < 0) {
+        int why = -errno;
+        p->code = mu_fail(&p->err, why, "open '%s': %s", p->dir, mu_strerror(why));
+    }
     if (p->code == 0) {
         p->code = p->folder != NULL ? link_archive(p, &p->err) : write_login(p, &p->err);
     }
@@ -342,8 +350,11 @@ static void sync_files(void *arg)
 {
     struct nat_pull *p = arg;
     p->code = nat_layout_write_image(p->dir, &p->image, &p->layers, &p->err);
-    if (p->code == 0) {
-        p->code = nat_shelf_sync(&p->s->shelf, &p->err);
+    /* An image has thousands of files. One call for the whole file system is much faster
+     * than one for each of them. */
+    if (p->code == 0 && syncfs(p->dir_fd) < 0) {
+        int why = -errno;
+        p->code = mu_fail(&p->err, why, "sync '%s': %s", p->dir, mu_strerror(why));
     }
 }
 
@@ -776,6 +787,7 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
     const struct mu_host *host = s->n->host;
     plug_jobs_begin(&s->n->jobs);
     *p = (struct nat_pull){.s = s,
+                           .dir_fd = -1,
                            .folder = plug_strdup(ask->folder),
                            .login = plug_strdup(ask->login),
                            .origin = plug_copy(ask->origin, strlen(ask->origin)),

@@ -246,13 +246,6 @@ int nat_shelf_make_work(const struct nat_shelf *shelf,
     return 0;
 }
 
-int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err)
-{
-    /* An image has thousands of files. One call for the whole file system is much faster
-     * than one for each of them. */
-    return syncfs(shelf->lock_fd) < 0 ? fail("sync", shelf->dir, err) : 0;
-}
-
 static int sync_folder(const char *path, struct mu_error *err)
 {
     int rc = plug_sync_dir(path);

@@ -39,8 +39,6 @@ void nat_shelf_close(struct nat_shelf *shelf);
 /* Create an empty directory in work/. The caller frees the path. */
 MU_NODISCARD int
 nat_shelf_make_work(const struct nat_shelf *shelf, char **out_dir, struct mu_error *err);
-/* Write everything to the disk. */
-MU_NODISCARD int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err);
 /* The path of a layer, which need not exist. The caller frees it. */
 char *nat_shelf_layer_dir(const struct nat_shelf *shelf, const char *key);
 /* Move a layer from `dir` into layers/, unless the store has it already. */
