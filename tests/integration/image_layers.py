@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import unittest.mock
 
 import cluster
 from cluster import Cluster, check, paths
@@ -121,6 +122,27 @@ def an_image_can_have_more_layers_than_an_overlay():
         check(len(json.loads((image / "layers.json").read_text())["layers"]) == 127, "the top layer holds the last archives")
 
 
+def an_archive_may_contain_a_whiteout_device():
+    with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder, Cluster([f"--docker_registry={folder}"], docker="") as c:
+        save_image(f"{folder}/raw:latest.tar", [busybox(), [changed(entry("gone", b""), type=tarfile.CHRTYPE)], HELLO])
+        check(run(c, "raw", "raw") == "from the image\n", "the task sees the image")
+        check_clean(c)
+
+
+def a_skopeo_that_cannot_preserve_digests_still_pulls():
+    with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
+        save_image(f"{folder}/app:latest.tar", [busybox(), HELLO])
+        mock = pathlib.Path(folder, "skopeo")
+        mock.write_text(f"""#!/bin/sh
+case "$*" in *--preserve-digests*) touch {folder}/refused; echo 'level=fatal msg="unknown flag: --preserve-digests"' >&2; exit 1;; esac
+exec {shutil.which("skopeo")} "$@"
+""")
+        mock.chmod(0o755)
+        with unittest.mock.patch.dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}"), Cluster([f"--docker_registry={folder}"], docker="") as c:
+            check(run(c, "app", "app") == "from the image\n", "the task sees the image")
+            check(os.path.exists(f"{folder}/refused"), "the agent has used the mock")
+
+
 def a_store_that_cannot_hold_layers_gets_whole_images():
     """An overlay cannot be the upper directory of another one."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
@@ -143,4 +165,5 @@ if __name__ == "__main__":
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(a_container_sees_the_same_files_as_in_a_whole_image, the_user_is_looked_up_through_the_layers, known_layers_are_neither_downloaded_nor_unpacked_again,
                  an_image_cannot_replace_the_layer_of_another, a_store_that_cannot_hold_layers_gets_whole_images,
+                 an_archive_may_contain_a_whiteout_device, a_skopeo_that_cannot_preserve_digests_still_pulls,
                  *([] if os.environ.get("TEST_SHORT") else [an_image_can_have_more_layers_than_an_overlay]))

@@ -74,7 +74,8 @@ struct nat_pull {
     char *source;          /* the image's name by its digest; NULL: not known yet */
     char digest[NAT_DIGEST_SIZE];
     bool is_pinned;    /* the store has the image already */
-    bool must_convert; /* the manifest has an old format */
+    bool must_convert; /* the manifest or skopeo is old */
+    bool must_flatten; /* an archive cannot be unpacked into an overlay */
     bool can_stack;    /* the result of the step "probe" */
     struct nat_layout_image image;
     struct nat_layers layers; /* the store holds them; empty before the step "hold" */
@@ -232,7 +233,8 @@ static void prepare(void *arg)
 static void on_prepared(void *arg)
 {
     struct nat_pull *p = arg;
-    go_on(p, p->code, p->err.text, p->folder != NULL ? MARK : ASK);
+    bool knows_source = p->folder != NULL || p->source != NULL;
+    go_on(p, p->code, p->err.text, knows_source ? MARK : ASK);
 }
 
 static void mark_known(void *arg)
@@ -269,7 +271,7 @@ static void on_image_read(void *arg)
     const struct nat_stock_image *stored = nat_stock_get(&p->s->stock, p->digest);
     p->is_pinned = p->code == 0 && stored != NULL && !stored->is_flat &&
                    nat_store_pin(p->s, p->digest);
-    go_on(p, p->code, p->err.text, p->is_pinned ? SAVE : PROBE);
+    go_on(p, p->code, p->err.text, p->is_pinned ? SAVE : p->must_flatten ? HOLD : PROBE);
 }
 
 static void begin_read(struct nat_pull *p)
@@ -437,7 +439,17 @@ static bool try_next_form(struct nat_pull *p, const char *error)
 static void on_copied(void *arg, int status, const char *text)
 {
     struct nat_pull *p = arg;
+    const struct mu_host *host = host_of(p);
     p->tool = NULL;
+    if (status < 0 && !p->must_convert &&
+        strstr(text, "unknown flag: --preserve-digests") != NULL) {
+        host->log(host, MU_WARN,
+                  "skopeo is older than 1.6, and drops an image's health check",
+                  "image=%s", p->name.full);
+        p->must_convert = true;
+        go_on(p, 0, "", COPY);
+        return;
+    }
     if (status < 0 && p->folder != NULL && p->verdict[0] == '\0' &&
         try_next_form(p, text)) {
         go_on(p, 0, "", COPY);
@@ -470,10 +482,37 @@ static void on_recompressed(void *arg, int status, const char *text)
     go_on(p, status, text, UNPACK);
 }
 
+/* Begin again in a new directory, and make the whole image one layer. */
+static void restart_flattened(struct nat_pull *p, const char *reason)
+{
+    const struct mu_host *host = host_of(p);
+    host->log(host, MU_WARN, "image is unpacked whole, and shares no layers",
+              "image=%s store=%s reason=%s", p->name.full, p->s->shelf.dir, reason);
+    nat_store_let_go(p->s, &p->layers);
+    free(p->layers.v);
+    p->layers = (struct nat_layers){0};
+    nat_layout_image_release(&p->image);
+    plug_close(p->dir_fd);
+    p->dir_fd = -1;
+    nat_store_discard(p->s, p->dir);
+    free(mu_steal(&p->dir));
+    p->at = 0;
+    p->can_stack = p->lacks_archives = false;
+    p->must_flatten = true;
+    go_on(p, 0, "", PREPARE);
+}
+
 static void on_unpacked(void *arg, int status, const char *text)
 {
     struct nat_pull *p = arg;
     p->tool = NULL;
+    /* An overlay refuses to create the device 0:0, which is its own form of a whiteout.
+     * Some image builders leave such devices in their archives. */
+    if (status < 0 && p->can_stack && p->verdict[0] == '\0' &&
+        strstr(text, "mknod") != NULL) {
+        restart_flattened(p, text);
+        return;
+    }
     p->at++;
     go_on(p, status, text, find_missing_layer(p) ? SPLIT : SYNC);
 }
@@ -617,6 +656,8 @@ static void unpack(struct nat_pull *p)
         put(&a, "--rootless");
     }
     put(&a, image);
+    /* Keep the target one relative name. umoci resolves a whiteout named ".wh..." to the
+     * target's parent. That is then ".", which umoci refuses to remove. */
     put(&a, p->can_stack ? "root" : "upper");
     run_in(p, dir, &a, on_unpacked);
     mu_strings_release(&below);
