@@ -13,7 +13,7 @@ import tempfile
 import unittest.mock
 
 import cluster
-from cluster import Cluster, check, paths
+from cluster import Cluster, check, paths, wait
 from image_store import HELLO, check_clean, failure_of, layers_of, run, store_of
 from registry import Registry, busybox, entry, save_image, save_oci, tar_of
 
@@ -143,6 +143,31 @@ exec {shutil.which("skopeo")} "$@"
             check(os.path.exists(f"{folder}/refused"), "the agent has used the mock")
 
 
+def inspecting_a_flat_image_keeps_its_tag():
+    """Version 0.5.0 stored an image's files in rootfs/."""
+    with Registry(has_password=False) as r, Cluster(docker="") as c:
+        def push(user):
+            return r.push(save_image(r.dir / "a.tar", [HELLO], User=user), "team/app:1")
+
+        def user_of(image, may_pull):
+            def answered():
+                answer = c.ask("POST", "/muster/image-facts", {"app": "/app", "image": image, "pull": may_pull})
+                return answer[0] == 200 and answer
+            return wait(answered, "the agent inspects the image", 60)[2]["user"]
+        image = push("1")
+        check(user_of(image, True) == "1", "the image is pulled")
+        stored, = (store_of(c) / "images").iterdir()
+        c.processes[0].stop()
+        (stored / "layers.json").unlink()
+        next((store_of(c) / "layers").iterdir()).rename(stored / "rootfs")
+        push("2")
+        c.processes[0].start()
+        c.wait_ready()
+        check(user_of(image, False) == "1", "the flat image answers without a pull")
+        check(user_of(image, True) == "1", "the tag keeps its content")
+        check((stored / "layers.json").exists(), "the image is renewed")
+
+
 def a_store_that_cannot_hold_layers_gets_whole_images():
     """An overlay cannot be the upper directory of another one."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
@@ -165,5 +190,5 @@ if __name__ == "__main__":
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(a_container_sees_the_same_files_as_in_a_whole_image, the_user_is_looked_up_through_the_layers, known_layers_are_neither_downloaded_nor_unpacked_again,
                  an_image_cannot_replace_the_layer_of_another, a_store_that_cannot_hold_layers_gets_whole_images,
-                 an_archive_may_contain_a_whiteout_device, a_skopeo_that_cannot_preserve_digests_still_pulls,
+                 an_archive_may_contain_a_whiteout_device, a_skopeo_that_cannot_preserve_digests_still_pulls, inspecting_a_flat_image_keeps_its_tag,
                  *([] if os.environ.get("TEST_SHORT") else [an_image_can_have_more_layers_than_an_overlay]))

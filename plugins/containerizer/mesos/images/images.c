@@ -37,6 +37,7 @@ struct shared_pull {
     struct shared_pull *next;
     struct nat_images *s;
     char *name, *login; /* login NULL: no credentials */
+    char *renewed;      /* as in its waits */
     bool only_asks, renews_flat;
     struct nat_pull *pull;
     uint64_t began_ms;
@@ -70,6 +71,9 @@ struct nat_image_wait {
     /* This is the second attempt, because the image's files were deleted from the
      * store. */
     bool is_second;
+    /* The digits of the registry's digest by which a flat image is copied again. NULL:
+     * the wait pulls by the name. */
+    char *renewed;
     /* How the wait ends, for fail_later() and resolve_later(). */
     int code;
     char *text, *digest;
@@ -92,6 +96,7 @@ static void wait_free(struct nat_image_wait *w)
     free(w->project_config);
     free(w->text);
     free(w->digest);
+    free(w->renewed);
     free(w);
 }
 
@@ -256,6 +261,7 @@ static void shared_free(struct shared_pull *p)
     PLUG_UNLINK(&p->s->pulls, p);
     free(p->name);
     free(p->login);
+    free(p->renewed);
     free(p);
 }
 
@@ -280,6 +286,8 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
         struct nat_image_wait *w = waits;
         waits = w->next;
         w->next = NULL;
+        const struct nat_stock_image *stored =
+            nat_stock_find(&s->store.stock, w->name.full);
         const struct nat_stock_image *fallback =
             status == MU_E_IMAGE && !w->only_resolves ? find_fallback(w) : NULL;
         if (fallback != NULL) {
@@ -291,6 +299,8 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
             resolve_later(w, digest, "");
         } else if (status == 0) {
             begin_use(w, digest);
+        } else if (status == MU_E_IMAGE && w->renewed != NULL && stored != NULL) {
+            begin_use(w, stored->digest);
         } else if (status == MU_E_IMAGE && w->only_resolves && !w->force &&
                    stored_digest(w) != NULL) {
             resolve_later(w, stored_digest(w), text);
@@ -310,7 +320,8 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
     assert(w->name.full != NULL); /* a wait without a name fails before it gets here */
     while (p != NULL &&
            (strcmp(p->name, w->name.full) != 0 || !plug_same_text(p->login, login) ||
-            p->only_asks != w->only_resolves || p->renews_flat != only_inspects(w))) {
+            p->only_asks != w->only_resolves || p->renews_flat != only_inspects(w) ||
+            !plug_same_text(p->renewed, w->renewed))) {
         p = p->next;
     }
     if (p == NULL) {
@@ -319,6 +330,7 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                   .s = s,
                                   .name = plug_strdup(w->name.full),
                                   .login = plug_strdup(login),
+                                  .renewed = plug_strdup(w->renewed),
                                   .only_asks = w->only_resolves,
                                   .renews_flat = only_inspects(w),
                                   .began_ms = s->n->host->now_ms(s->n->host)};
@@ -329,7 +341,8 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                                         .login = login,
                                                         .origin = origin,
                                                         .only_asks = p->only_asks,
-                                                        .renews_flat = p->renews_flat},
+                                                        .renews_flat = p->renews_flat,
+                                                        .digest = p->renewed},
                                  on_pulled, p);
     }
     w->pull = p;
@@ -417,13 +430,18 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
         return w;
     }
     const struct nat_stock_image *image = nat_stock_find(&s->store.stock, w->name.full);
-    if (image != NULL && image->is_flat && only_inspects(w)) {
-        image = NULL; /* its configuration may lack the health check */
+    /* The configuration of a flat image may lack the health check. Copy the image again
+     * by its digest, so that the tag keeps its content. If that is impossible, the flat
+     * image gives the facts. */
+    if (image != NULL && image->is_flat && only_inspects(w) && !w->force &&
+        !w->only_resolves && !w->never_pulls && s->registry.folder == NULL) {
+        w->renewed = plug_strdup(stored_digest(w));
     }
     if (ask->only_resolves && s->registry.folder != NULL) {
         resolve_later(w, NULL,
                       "its images are files in the directory of --docker_registry");
-    } else if (image != NULL && !ask->force && !ask->only_resolves) {
+    } else if (image != NULL && !ask->force && !ask->only_resolves &&
+               w->renewed == NULL) {
         begin_use(w, image->digest);
     } else {
         begin_search(w);

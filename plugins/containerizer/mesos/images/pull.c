@@ -841,6 +841,9 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
                                       .repository = plug_strdup(ask->name->repository),
                                       .given = plug_strdup(ask->name->given),
                                       .is_plain = ask->name->is_plain};
+    if (ask->digest != NULL) {
+        p->source = plug_format("%s@sha256:%s", p->name.repository, ask->digest);
+    }
     p->moved_ms = p->logged_ms = p->started_ms;
     host->log(host, MU_INFO, p->only_asks ? "resolving tag" : "pulling image",
               "image=%s credentials=%s", p->name.full,

@@ -41,6 +41,8 @@ struct nat_pull_ask {
     bool only_asks;
     /* Copy the image again if version 0.5.0 has stored it (nat_stock_image.is_flat). */
     bool renews_flat;
+    /* The digits of the registry's digest to copy. NULL: the step "ask" finds them. */
+    const char *digest;
 };
 
 /* Called when the pull is over. The pull frees itself afterwards. On failure, status is
