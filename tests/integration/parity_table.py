@@ -2,8 +2,8 @@
 A third element is an answer that both must give, so that the comparison cannot pass because both have failed."""
 from both_table import VOLUMES
 
-# The topmost mount at each path. Native containers need no mounts for their init and their console.
-MOUNT_TABLE = r"""awk '{split($4, o, ","); m[$2] = o[1]} END {for (p in m) print p, m[p]}' /proc/mounts | grep -Ev '^/(sys/|proc/|dev/console|sbin/docker-init)' | sort"""
+# The topmost mount at each path. Native containers need no mount for their init.
+MOUNT_TABLE = r"""awk '{split($4, o, ","); m[$2] = o[1]} END {for (p in m) print p, m[p]}' /proc/mounts | grep -Ev '^/(sys/|proc/|sbin/docker-init)' | sort"""
 TRY_DEVICE = "mknod /dev/probe {} && head -c 1 /dev/probe >/dev/null 2>&1 && echo opened || echo refused; rm -f /dev/probe"
 LIMIT_FILES = ("memory.max memory.swap.max cpu.max pids.max memory/memory.limit_in_bytes memory/memory.memsw.limit_in_bytes "
                "memory/memory.soft_limit_in_bytes cpu/cpu.shares cpu/cpu.cfs_quota_us cpu/cpu.cfs_period_us pids/pids.max")
@@ -58,14 +58,15 @@ TASKS = {
     "number": ("number", parameters("group-add staff", "group-add 77", "workdir /opt/new", "entrypoint probe"), {}, PROCESS),
     "tuned": ("plain", parameters(
         "user web", "init true", "hostname web1", "domainname example.test", "add-host db:192.0.2.7", "dns 192.0.2.54", "dns-search own.test", "unset-env SHAPE",
-        "env COLOUR=red", "read-only true", "tmpfs /opt:exec,size=1m", "tmpfs /run", "volume /declared", "shm-size 8m", "ulimit nofile=500:600", "pids-limit 50",
+        "env COLOUR=red", "read-only true", "tmpfs /opt:exec,size=1m", "tmpfs /run", "volume /declared", "shm-size 8m", "ulimit nofile=500:600", "ulimit stack=4194304:6291456", "pids-limit 50",
         "cpus 0.25", "memory-swap 100m", "oom-score-adj 300", "cap-drop ALL", "cap-add net_admin", "security-opt no-new-privileges", "sysctl net.core.somaxconn=77",
         "sysctl kernel.msgmax=7777", "stop-signal USR1", "open-stdin true", "device /dev/full:/dev/mine:r"), BRIDGE, ALL + [
             ("init", "cat /proc/1/comm", "docker-init"),
             ("root", "touch /tmp/x 2>/dev/null && echo writable || echo read-only", "read-only"),
             ("tmpfs", "stat -c '%a' /opt /run; grep -E ' /(opt|run) ' /proc/mounts | cut -d' ' -f2,4 | sed s/,mode=755// | sort"),
             ("seeded", "cat /declared/seed && echo x >/declared/new && echo ' writable'", "seed writable"),
-            ("ulimit", "ulimit -Sn; ulimit -Hn", "500 600"),
+            # In an exec, runc sometimes raises the soft limit for files, so that one is not compared.
+            ("ulimit", "ulimit -Hn; ulimit -Ss; ulimit -Hs", "600 4096 6144"),
             ("sysctls", "cat /proc/sys/net/core/somaxconn /proc/sys/kernel/msgmax /proc/sys/kernel/domainname", "77 7777 example.test"),
             ("device", "stat -c '%t:%T' /dev/mine", "1:7")]),
     "volumes": ("plain", parameters("net none", "tty true", "mount type=tmpfs,target=/t,tmpfs-size=1m,tmpfs-mode=750"), {"container": {"volumes": VOLUMES}}, ALL + STREAMS + [

@@ -24,6 +24,7 @@ native_sources = native_shared_sources + files(
     'confine/confine.c',
     'confine/filter.c',
     'container/container.c',
+    'container/lookup.c',
     'container/driver.c',
     'container/exit_status.c',
     'container/machine.c',

@@ -8,7 +8,6 @@
 #include "cgroups/cgroups.h"
 #include "containers/docker/host_names.h"
 #include "containers/docker/variables.h"
-#include "docker_type/client.h"
 #include "docker_type/preparation.h"
 #include "docker_type/settings.h"
 #include "images/images.h"
@@ -17,24 +16,11 @@
 #include "network/networks.h"
 #include "rootfs/rootfs.h"
 
-static size_t bucket_of(const char *id)
+void nat_report_to_client(struct nat_container *c, const char *failure)
 {
-    uint32_t h = 2166136261u; /* FNV-1a */
-    for (; *id != '\0'; id++) {
-        h = (h ^ (unsigned char)*id) * 16777619u;
+    if (c->client != NULL) {
+        c->client_calls->on_launched(c, failure);
     }
-    return h % NAT_BUCKETS;
-}
-
-struct nat_container *nat_container_find(struct nat_instance *n, const char *id)
-{
-    struct nat_container *c = n->buckets[bucket_of(id)];
-    /* A container in the state GONE is about to be freed. The agent may already launch a
-     * new one with the same id. */
-    while (c != NULL && (c->machine.state == NAT_IS_GONE || strcmp(c->id.s, id) != 0)) {
-        c = c->next;
-    }
-    return c;
 }
 
 static bool has_own_root(const struct nat_container *c)
@@ -66,7 +52,7 @@ struct nat_container *nat_container_create(struct nat_instance *n,
         mu_pairs_copy(&c->env, spec->env);
         c->cpus_limit_milli = mu_resources_scalar(&spec->task->resources, "cpus");
     }
-    size_t b = bucket_of(id->s);
+    size_t b = nat_container_bucket(id->s);
     c->next = n->buckets[b];
     n->buckets[b] = c;
     count_roots(c, 1);
@@ -151,9 +137,9 @@ struct nat_namespaces nat_container_namespaces(const struct nat_container *c)
 void nat_container_free(struct nat_container *c)
 {
     nat_preparation_cancel(c);
-    nat_client_on_launched(c, "the container is gone");
+    nat_report_to_client(c, "the container is gone");
     nat_docker_unref(c->docker);
-    PLUG_UNLINK(&c->n->buckets[bucket_of(c->id.s)], c);
+    PLUG_UNLINK(&c->n->buckets[nat_container_bucket(c->id.s)], c);
     count_roots(c, -1);
     mu_task_info_unref(c->task);
     mu_pairs_release(&c->env);
@@ -261,7 +247,7 @@ void nat_report_launched(struct nat_container *c, int code, const char *text)
     c->launched_cb = NULL;
     if (cb != NULL && c->docker != NULL) {
         text = code < 0 ? dkr_variables_hide(c->task, text) : text;
-        nat_client_on_launched(c, code < 0 ? text : NULL);
+        nat_report_to_client(c, code < 0 ? text : NULL);
     }
     if (cb != NULL && code == 0) {
         nat_container_keep_host_name(c);

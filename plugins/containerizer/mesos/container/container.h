@@ -24,6 +24,17 @@ struct nat_waiter {
     void *arg;
 };
 
+struct nat_container;
+
+/* What a container asks of its client (docker_type/client.h). */
+struct nat_client_calls {
+    /* Move the supervisor's ends of stdin, stdout and stderr to out_fds, and return the
+     * size of the client's terminal as for NAT_KEY_WINDOW. */
+    uint32_t (*take_streams)(struct nat_container *c, int out_fds[3]);
+    /* The launch is over, or the container goes. `failure` is NULL if it has started. */
+    void (*on_launched)(struct nat_container *c, const char *failure);
+};
+
 struct nat_container {
     struct nat_container *next; /* in its bucket */
     struct nat_instance *n;
@@ -38,9 +49,9 @@ struct nat_container {
     /* For the type DOCKER. NULL for other types, and if the settings of a recovered
      * container are no longer valid. */
     struct nat_docker *docker;
-    struct nat_preparation *preparation; /* NULL: it does not wait for that */
-    struct nat_run_client *client;       /* NULL: none, or the launch is over */
-    bool had_client;
+    struct nat_preparation *preparation;         /* NULL: it does not wait for that */
+    struct nat_run_client *client;               /* NULL: none, or the launch is over */
+    const struct nat_client_calls *client_calls; /* NULL: it never had a client */
     struct nat_rights rights;
     /* The settings from the container's image. NULL if there is no image, or if the image
      * is not ready yet. */
@@ -79,6 +90,7 @@ struct nat_container {
 /* Return the container with this id, or NULL. Containers in the state NAT_IS_GONE are
  * ignored. */
 struct nat_container *nat_container_find(struct nat_instance *n, const char *id);
+size_t nat_container_bucket(const char *id); /* an index of n->buckets */
 /* Add a container. `spec` is NULL for an orphan: a container that exists on disk but not
  * in the agent's journal. */
 struct nat_container *nat_container_create(struct nat_instance *n,
@@ -137,6 +149,8 @@ struct nat_recovery {
     int code; /* of the search for state directories */
 };
 
+/* Call `on_launched` of the container's client, if it has one. */
+void nat_report_to_client(struct nat_container *c, const char *failure);
 /* Decrement n->recovery->pending. When it reaches 0, answer the agent and free
  * n->recovery. */
 void nat_report_recovery_step(struct nat_instance *n);

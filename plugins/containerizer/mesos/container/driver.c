@@ -420,7 +420,7 @@ static void stop_one(struct nat_container *c)
      * connection closes. */
     stop_timer(c);
     nat_preparation_cancel(c);
-    nat_client_on_launched(c, "the agent is stopping");
+    nat_report_to_client(c, "the agent is stopping");
     nat_link_close(c->link);
     nat_link_close(c->cleaner);
     c->link = c->cleaner = NULL;

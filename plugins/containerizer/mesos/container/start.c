@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "docker_type/client.h"
 #include "docker_type/confinement.h"
 #include "docker_type/preparation.h"
 #include "helper/state_dir.h"
@@ -122,7 +121,7 @@ static void adapt_to_docker(struct nat_start *st, struct nat_container *c)
     if (c->client != NULL) {
         st->has_client = true;
         st->spawn.mode = NAT_CLIENT_MODE;
-        st->window = nat_client_take_streams(c, st->fds + 1);
+        st->window = c->client_calls->take_streams(c, st->fds + 1);
     } else if (c->docker->description.waits_for_client) {
         st->code = mu_fail(&st->err, MU_E_UNAVAILABLE, NAT_NO_CLIENT);
     }

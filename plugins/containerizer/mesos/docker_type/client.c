@@ -141,6 +141,27 @@ static void resize_command(void *handle, uint16_t rows, uint16_t columns)
 
 /* ---- the container's side ---- */
 
+static uint32_t give_client_streams(struct nat_container *c, int out_fds[3])
+{
+    struct nat_run_client *k = c->client;
+    for (int i = 0; i < 3; i++) {
+        out_fds[i] = k->supervisor_fds[i];
+        k->supervisor_fds[i] = -1;
+    }
+    return (uint32_t)k->rows << 16 | k->columns;
+}
+
+static void on_client_launched(struct nat_container *c, const char *failure)
+{
+    struct nat_run_client *k = mu_steal(&c->client);
+    k->is_launched = true;
+    if (failure != NULL || k->is_silent) {
+        close_run_client(k, failure);
+    } else {
+        resize_command(k, k->rows, k->columns);
+    }
+}
+
 int nat_client_attach(void *instance,
                       const struct plug_entry *e,
                       struct plug_entered *out,
@@ -150,6 +171,8 @@ int nat_client_attach(void *instance,
                                                     pause_command, resize_command};
     static const struct nat_pipes_events events = {on_command_output, on_command_writable,
                                                    on_streams_closed, on_command_silent};
+    static const struct nat_client_calls for_container = {give_client_streams,
+                                                          on_client_launched};
     struct nat_instance *n = instance;
     struct nat_container *c = nat_container_find(n, e->container_id);
     if (c == NULL || c->docker == NULL || n->is_stopping) {
@@ -157,7 +180,7 @@ int nat_client_attach(void *instance,
                        "the task has no container of the type DOCKER");
     }
     const char *lock = mu_pairs_get(&c->task->labels, PLUG_LABEL_ATTACHED);
-    if (lock == NULL || c->had_client || c->launched_cb == NULL) {
+    if (lock == NULL || c->client_calls != NULL || c->launched_cb == NULL) {
         return mu_fail(err, MU_E_INVALID, "the container waits for no client");
     }
     if (strcmp(lock, plug_attach_lock(e->key).s) != 0) {
@@ -180,34 +203,10 @@ int nat_client_attach(void *instance,
     PLUG_DLIST_ADD(&n->clients, k);
     plug_jobs_begin(&n->jobs);
     c->client = k;
-    c->had_client = true;
+    c->client_calls = &for_container;
     nat_preparation_on_client(c);
     *out = (struct plug_entered){&calls, k};
     return 0;
-}
-
-uint32_t nat_client_take_streams(struct nat_container *c, int out_fds[3])
-{
-    struct nat_run_client *k = c->client;
-    for (int i = 0; i < 3; i++) {
-        out_fds[i] = k->supervisor_fds[i];
-        k->supervisor_fds[i] = -1;
-    }
-    return (uint32_t)k->rows << 16 | k->columns;
-}
-
-void nat_client_on_launched(struct nat_container *c, const char *failure)
-{
-    struct nat_run_client *k = mu_steal(&c->client);
-    if (k == NULL) {
-        return;
-    }
-    k->is_launched = true;
-    if (failure != NULL || k->is_silent) {
-        close_run_client(k, failure);
-    } else {
-        resize_command(k, k->rows, k->columns);
-    }
 }
 
 void nat_clients_stop(struct nat_instance *n)

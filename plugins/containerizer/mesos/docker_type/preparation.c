@@ -35,7 +35,7 @@ static void wait_for_client(struct nat_preparation *p)
 {
     const struct nat_container *c = p->c;
     const struct mu_host *h = c->n->host;
-    bool may_come = c->docker->description.waits_for_client && !c->had_client;
+    bool may_come = c->docker->description.waits_for_client && c->client_calls == NULL;
     h->timer_cancel(h, p->timer);
     p->timer =
         h->timer_start(h, may_come ? CLIENT_PATIENCE_MS : 0, on_preparation_due, p);

@@ -324,6 +324,15 @@ static void on_started(void *arg)
 
 /* ---- the calls ---- */
 
+static bool has_variable(const struct nat_container *c,
+                         const struct mu_exec_spec *spec,
+                         const char *name)
+{
+    return mu_pairs_get(&c->env, name) != NULL ||
+           (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, name) != NULL) ||
+           (spec->env != NULL && mu_pairs_get(spec->env, name) != NULL);
+}
+
 static int encode(const struct nat_container *c,
                   const struct mu_exec_spec *spec,
                   const struct nat_exec_options *options,
@@ -343,6 +352,10 @@ static int encode(const struct nat_container *c,
     };
     (void)nat_codec_program(&program, out); /* a failure stays in `out` */
     if (c->docker != NULL) {
+        if (MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal &&
+            !has_variable(c, spec, "TERM")) {
+            nat_out_text(out, NAT_KEY_ENV, "TERM=xterm");
+        }
         nat_docker_encode_process(c, out);
         nat_out_u64(out, NAT_KEY_FLAGS,
                     NAT_DOCKER | (options->detaches ? NAT_DETACH : 0u));
@@ -402,9 +415,7 @@ int nat_exec_begin(const struct nat_container *c,
     /* The container's environment or the caller may set HOME. Otherwise talk() sets HOME
      * to the user's home directory. This function cannot set HOME itself, because the
      * user may not have been looked up yet. */
-    x->has_home = mu_pairs_get(&c->env, "HOME") != NULL ||
-                  (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, "HOME") != NULL) ||
-                  (spec->env != NULL && mu_pairs_get(spec->env, "HOME") != NULL);
+    x->has_home = has_variable(c, spec, "HOME");
     mu_auto_free char *ptmx = c->docker != NULL
                                   ? path_in_supervisor(c, NAT_PTS_NAME "/ptmx")
                                   : plug_strdup(NAT_HOST_PTMX);

@@ -378,8 +378,13 @@ int nat_child_prepare_docker(const struct nat_spec *spec,
     int apparmor_fd = open_apparmor(spec);
     if (nat_groups_enter(spec, is_in_v2, fault) < 0 ||
         (first != NULL ? nat_enter_join(first, &must_fork, fault)
-                       : nat_root_enter(spec, fault)) < 0 ||
-        enter_apparmor(spec, apparmor_fd, fault) < 0 ||
+                       : nat_root_enter(spec, fault)) < 0) {
+        return -1;
+    }
+    if (first == NULL && spec->window != 0) {
+        nat_terminal_be_console();
+    }
+    if (enter_apparmor(spec, apparmor_fd, fault) < 0 ||
         close_others(fault_fd, fault) < 0 || replace_host_null(fault) < 0) {
         return -1;
     }

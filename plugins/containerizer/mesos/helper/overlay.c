@@ -83,9 +83,11 @@ int nat_overlay_mount(const struct nat_overlay *o, struct nat_fault *fault)
 
 int nat_overlay_make(const struct nat_spec *spec, struct nat_fault *fault)
 {
-    /* A device node in an image would bypass the container's own /dev. */
+    /* A device node in an image would bypass the container's own /dev. With NAT_DOCKER,
+     * the cgroup decides which devices a container may open. */
     unsigned long flags =
-        MS_NODEV | ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
+        ((spec->flags & NAT_DOCKER) == 0 ? (unsigned long)MS_NODEV : 0ul) |
+        ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
     const struct nat_overlay overlay = {.dir = spec->state_dir,
                                         .layers = spec->layers,
                                         .layer_count = spec->layer_count,

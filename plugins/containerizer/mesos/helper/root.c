@@ -337,13 +337,13 @@ static int mask_throttling(int root, int null_fd, struct nat_fault *fault)
     return 0;
 }
 
-/* The command's terminal is the first one of the container's devpts. */
-static int link_console(int root, struct nat_fault *fault)
+/* The command's terminal does not exist yet. nat_terminal_be_console() mounts it here. */
+static int reserve_console(int root, struct nat_fault *fault)
 {
-    int dev = nat_inside_open(root, "/dev");
-    int rc = dev < 0 || symlinkat("pts/0", dev, "console") < 0 ? -errno : 0;
-    plug_close(dev);
-    return rc < 0 ? place_fault("/dev/console", -rc, fault) : 0;
+    int fd = nat_inside_create(root, "/dev", "console");
+    int rc = fd < 0 ? place_fault("/dev/console", errno, fault) : 0;
+    plug_close(fd);
+    return rc;
 }
 
 static int
@@ -352,7 +352,7 @@ furnish_as_docker(const struct nat_spec *spec, int root, struct nat_fault *fault
     if (check_system_directories(root, fault) < 0 ||
         nat_mounts_prepare(spec, root, fault) < 0 || make_mounts(spec, root, fault) < 0 ||
         show_groups(spec, root, fault) < 0 || fill_dev(root, fault) < 0 ||
-        (spec->window != 0 && link_console(root, fault) < 0) ||
+        (spec->window != 0 && reserve_console(root, fault) < 0) ||
         nat_devices_add(spec, root, fault) < 0) {
         return -1;
     }

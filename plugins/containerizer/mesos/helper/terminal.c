@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -41,6 +42,12 @@ int nat_terminal_take(struct nat_fault *fault)
     return dup2(STDOUT_FILENO, STDIN_FILENO) < 0 || ioctl(STDIN_FILENO, TIOCSCTTY, 0) < 0
                ? nat_fault_set(fault, errno, "take the terminal")
                : 0;
+}
+
+void nat_terminal_be_console(void)
+{
+    /* The task's own mounts may have covered either path. */
+    (void)mount("/dev/pts/0", "/dev/console", NULL, MS_BIND, NULL);
 }
 
 void nat_terminal_reopen(void)

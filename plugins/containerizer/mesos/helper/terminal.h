@@ -31,6 +31,8 @@ int nat_terminal_take(struct nat_fault *fault);
 /* In a container's root directory: open the terminal of the standard streams again by
  * its path there. ttyname() of musl finds only that path. */
 void nat_terminal_reopen(void);
+/* In the root of a container with NAT_DOCKER: its first terminal becomes /dev/console. */
+void nat_terminal_be_console(void);
 /* `window` is the value of NAT_KEY_WINDOW. */
 void nat_terminal_resize(const struct nat_terminal *t, uint32_t window);
 /* The client has sent NAT_ATTACH. It replaces the old connection, and leaves its slot. */
