@@ -83,6 +83,13 @@ const char *cli_diff_missing_secret(const json_t *app)
                      : NULL;
 }
 
+/* `compose up` ends with a table of the services that exist. */
+static bool is_in_summary(const struct cli_session *s, const json_t *change)
+{
+    return s->is_brief && !cli_is(change, "action", "delete") &&
+           json_array_size(json_object_get(change, "notes")) == 0;
+}
+
 static void print_obstacles(struct cli_session *s, const json_t *app)
 {
     const json_t *secrets = json_object_get(app, "unstoredSecrets");
@@ -93,7 +100,9 @@ static void print_obstacles(struct cli_session *s, const json_t *app)
         cli_say(s, "    First runs the job%s %s, which must succeed.",
                 plural_s(json_array_size(jobs)), mu_buf_str(&names));
     }
-    if (json_object_get(app, "misfit") != NULL) {
+    if (json_object_get(app, "misfit") != NULL && is_in_summary(s, app)) {
+        cli_say(s, "%s does not fit: %s", cli_text(app, "id"), cli_text(app, "misfit"));
+    } else if (json_object_get(app, "misfit") != NULL) {
         cli_say(s, "    Does not fit: %s", cli_text(app, "misfit"));
     }
     for (size_t i = 0; i < json_array_size(secrets); i++) {
@@ -105,13 +114,6 @@ static void print_obstacles(struct cli_session *s, const json_t *app)
                     name, name);
         }
     }
-}
-
-/* `compose up` ends with a table of the services that exist. */
-static bool is_in_summary(const struct cli_session *s, const json_t *change)
-{
-    return s->is_brief && !cli_is(change, "action", "delete") &&
-           json_array_size(json_object_get(change, "notes")) == 0;
 }
 
 static void print_app_diff(struct cli_session *s, const json_t *app, bool is_brief)

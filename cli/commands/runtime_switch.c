@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "cli/commands/drain.h"
 #include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -46,6 +47,17 @@ read_obstacles(struct cli_session *s, const json_t *node, bool is_native, json_t
     return CLI_DONE;
 }
 
+/* Without another host, a drain would wait for replacements until its deadline. */
+static bool would_wait_in_vain(struct cli_session *s, const json_t *node)
+{
+    if (cli_has(&s->args, CLI_DEADLINE) || cli_has(&s->args, CLI_FORCE) ||
+        cli_integer(node, "tasks") == 0) {
+        return false;
+    }
+    json_auto_t *all = cli_peek_json(s, "/muster/nodes");
+    return json_array_size(json_object_get(all, "nodes")) == 1;
+}
+
 int cli_node_switch(struct cli_session *s)
 {
     const char *runtime = s->args.words.v[1];
@@ -83,6 +95,12 @@ int cli_node_switch(struct cli_session *s)
         cli_hint(s, "Change these apps first, or go on with --yes. Apps that need Docker "
                     "then move to a host that has it, or wait. Data that Docker keeps "
                     "does not move with them.");
+        return CLI_FAILED;
+    }
+    if (would_wait_in_vain(s, node)) {
+        cli_error(s, "%s was not drained. It is the only host, so its tasks cannot move.",
+                  host);
+        cli_hint(s, "To stop them until the switch is over, add --deadline=1s.");
         return CLI_FAILED;
     }
     status = cli_node_drain(s);

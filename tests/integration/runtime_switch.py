@@ -124,9 +124,17 @@ def a_host_switches_in_both_directions_with_its_volume():
         check(status != 0 and "/cache cannot follow" in said and "/db" not in said and node(c, "engine")["status"] == "active", "the switch stops before the drain", said)
         c.accepted("DELETE", "/v2/apps/cache")
         c.wait_gone("cache")
+        status, said = muster(c, "node", "switch", "engine", "native")
+        check(status != 0 and "--deadline" in said, "the only host does not wait for replacements", said)
         check(c.running("db")[0]["id"] == first["id"], "the refused switch has stopped nothing")
         switch("native", "native")
-        starts(2, False)
+        second = starts(2, False)
+        changed = {key: c.app("db")[key] for key in ("id", "cmd", "cpus", "mem", "container")}
+        changed["container"]["docker"]["parameters"] = [{"key": "log-driver", "value": "journald"}]
+        (c.dir / "db.json").write_text(json.dumps(changed))
+        status, said = muster(c, "apply", "-f", f"{c.dir}/db.json", "--detach")
+        check(status != 0 and "log-driver=journald" in said and "Nothing is changed" in said, "a setting that needs Docker is refused", said)
+        check(c.running("db")[0]["id"] == second["id"] and not c.get("/v2/deployments"), "the database keeps running")
         switch("docker", "docker,mesos")
         last = starts(3, True)
 

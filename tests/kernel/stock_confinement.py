@@ -52,7 +52,7 @@ def both_runtimes_confine_alike():
     with vm.running(), tempfile.TemporaryDirectory() as scratch:
         image = pathlib.Path(save_image(pathlib.Path(scratch, "image.tar"), layers(), name="plain:latest", **IMAGES["plain"]))
         vm.run("test -e /sys/fs/cgroup/cgroup.controllers; aa-enabled --quiet; dpkg -i muster.deb")
-        vm.run("mkdir images; base64 -d >images/plain:latest.tar; docker load -i images/plain:latest.tar", base64.b64encode(image.read_bytes()).decode())
+        vm.run("mkdir /srv/images; base64 -d >/srv/images/plain:latest.tar; docker load -i /srv/images/plain:latest.tar", base64.b64encode(image.read_bytes()).decode())
         with step("Docker"):
             docker = observe(vm, "docker")
         vm.run("systemctl stop docker docker.socket containerd")

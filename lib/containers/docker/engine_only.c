@@ -2,6 +2,7 @@
 
 #include <muster/network.h>
 
+#include "kit/alloc.h"
 #include "params.h"
 #include "text.h"
 
@@ -42,6 +43,35 @@ static const char *find_network_of_engine(const struct mu_container_info *contai
     return is_of_engine ? name : NULL;
 }
 
+/* The author of a Compose file has never seen these parameters. */
+static const char *find_compose_key(const char *parameter)
+{
+    static const struct {
+        const char *parameter, *key;
+    } keys[] = {
+        {"hook=post-start", "post_start"},
+        {"hook=pre-stop", "pre_stop"},
+        {"join-network", "network_mode"},
+        {"share-network", "another service's network_mode"},
+        {"join-pid", "pid"},
+        {"share-pid", "another service's pid"},
+        {"join-ipc", "ipc"},
+        {"share-ipc", "another service's ipc"},
+    };
+    if (parameter == NULL) {
+        return NULL;
+    }
+    mu_auto_free char *name =
+        plug_format("%.*s", (int)strcspn(parameter, "="), parameter);
+    for (size_t i = 0; i < PLUG_COUNT_OF(keys); i++) {
+        if (dkr_equal(keys[i].parameter, parameter) ||
+            dkr_equal(keys[i].parameter, name)) {
+            return keys[i].key;
+        }
+    }
+    return NULL;
+}
+
 bool plug_needs_engine(const struct mu_container_info *container,
                        struct mu_buf *out_setting)
 {
@@ -67,6 +97,10 @@ bool plug_needs_engine(const struct mu_container_info *container,
             (void)mu_buf_printf(out_setting, "%s '%s'", findings[i].kind,
                                 findings[i].value);
         }
+    }
+    const char *key = find_compose_key(d.engine_parameter);
+    if (key != NULL && out_setting != NULL) {
+        (void)mu_buf_printf(out_setting, " (in Compose: %s)", key);
     }
     dkr_description_release(&d);
     return needs;

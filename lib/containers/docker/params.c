@@ -367,7 +367,8 @@ static char *name_parameter(const char *key, const char *value)
     enum { SHOWN_MAX = 80 };
     const char *name = without_dashes(key);
     size_t len = strcspn(value, "=,\" \n");
-    if (dkr_starts_with(name, "hook-") || dkr_equal(name, "health-cmd")) {
+    if (dkr_starts_with(name, "hook-") || dkr_equal(name, "health-cmd") ||
+        dkr_equal(name, "device-cgroup-rule")) {
         len = 0;
     }
     if (dkr_equal(name, "mount")) {

@@ -475,6 +475,7 @@ static void settings_that_need_an_engine_are_named_without_secrets(void **state)
         {"log-opt", "max-size=10m", ""},
         {"log-opt", "splunk-token=secret", "the parameter 'log-opt=splunk-token'"},
         {"hook-env", "A=secret", "the parameter 'hook-env'"},
+        {"hook", "pre-stop", "the parameter 'hook=pre-stop' (in Compose: pre_stop)"},
         {"--pid", "host", ""},
         {"--pid", "container:a", "the parameter 'pid=container:a'"},
         {"net", "none", ""},

@@ -5,6 +5,7 @@
 
 #include <muster/json_writer.h>
 
+#include "apps/app_engine.h"
 #include "apps/app_secrets.h"
 #include "apps/compose_service.h"
 #include "apps/task_key.h"
@@ -124,7 +125,9 @@ bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
         if (item->misfit != NULL) {
             mu_jw_kv_string(&p->w, "misfitKind",
                             item->misfit_kind == MU_MISFIT_SECRETS_DIR ? "secrets_dir"
-                                                                       : "other");
+                            : item->misfit_kind == PLUG_MISFIT_NEEDS_DOCKER
+                                ? "needs_docker"
+                                : "other");
         }
         write_unstored(&p->w, item);
         mu_jw_object_end(&p->w);

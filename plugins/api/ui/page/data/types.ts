@@ -955,7 +955,7 @@ export interface AppliedApp {
     host: string | null; // Host name.
   }[]; // The instances that restart.
   misfit?: string; // Why no host could run the new instances.
-  misfitKind?: "secrets_dir" | "other"; // Category of `misfit`.
+  misfitKind?: "secrets_dir" | "needs_docker" | "other"; // Category of `misfit`. With `needs_docker`, an instance runs on a native host, and no Docker host can take its replacement.
   unstoredSecrets?: string[]; // Secrets that the app uses but that are not in the secret store.
 }
 
