@@ -29,7 +29,7 @@ TASKS = {"plain": (parameters("pids-limit 50", "cpus 0.5", "init true"), PROCESS
 def observe(vm, runtime):
     """Returns {(task, place, row): answer}."""
     found = {}
-    flags = "--docker_registry=/root/images" if runtime == "native" else ""
+    flags = "--docker_registry=/srv/images" if runtime == "native" else ""
     vm.run(f"systemd-run --unit={runtime} muster local --containerizers={runtime} --work_dir=/var/lib/{runtime} {flags}")
     wait(lambda: "active" in vm.attempt("muster node list")[1], "the agent registers", SECONDS, every=3)
     for name, (given, rows) in TASKS.items():
