@@ -18,8 +18,10 @@ static void say_obstacle(struct cli_session *s, const json_t *obstacle)
     if (cli_is(obstacle, "kind", "anonymous_volume")) {
         cli_say(s, "%s would lose the data in its anonymous volume '%s'.", name, what);
     } else if (cli_is(obstacle, "kind", "image")) {
-        cli_say(s, "%s may not follow: no registry has confirmed its image '%s'.", name,
-                what);
+        cli_say(s,
+                "%s may not follow: no registry has confirmed its image '%s'. Use "
+                "'muster image push'.",
+                name, what);
     } else {
         cli_say(s, "%s cannot follow: %s needs Docker.", name, what);
     }

@@ -120,6 +120,12 @@ def a_host_switches_in_both_directions_with_its_volume():
         create("cache", parameters=[{"key": "mount", "value": "type=volume,source=kept,target=/kept"}])
         c.wait_running("cache", 1)
         first = starts(1, True)
+        (c.dir / "compose.yaml").write_text(json.dumps({"name": "nightly", "services": {"report": {
+            "image": c.app("db")["container"]["docker"]["image"], "command": "true", "logging": {"driver": "none"}, "x-muster": {"schedule": "0 3 * * *"}}}}))
+        status, said = muster(c, "apply", "-f", f"{c.dir}/compose.yaml")
+        check(status == 0, "the job is stored", said)
+        check("nightly.report cannot follow" in muster(c, "node", "switch", "engine", "native", "--dry-run")[1], "a job between its runs is named")
+        check(muster(c, "job", "delete", "nightly.report")[0] == 0, "the job is deleted")
         status, said = muster(c, "node", "switch", "engine", "native")
         check(status != 0 and "/cache cannot follow" in said and "/db" not in said and node(c, "engine")["status"] == "active", "the switch stops before the drain", said)
         c.accepted("DELETE", "/v2/apps/cache")

@@ -5,14 +5,19 @@
 
 #include "apps/app_engine.h"
 #include "apps/app_of_task.h"
+#include "apps/job_view.h"
+#include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
 #include "master/leader.h"
 #include "peers/refusal.h"
 #include "requests/answers.h"
+#include "views/runtimes.h"
 
 struct switch_check {
     const char *agent_id;
+    char *hostname;
+    bool has_other_engine;
     struct mu_jw *w;
     struct mu_strings apps; /* those with a task or a volume on the host */
     struct mu_pairs tasks; /* an app's or task's id -> its setting that needs an engine */
@@ -83,9 +88,43 @@ static void check_app(void *arg, const void *row)
     }
 }
 
-static void ignore_agent(void *arg, const void *row)
+static void check_job(void *arg, const void *row)
 {
-    (void)arg, (void)row;
+    struct switch_check *c = arg;
+    const struct plug_job_row *job = row;
+    MU_AUTO_BUF(setting, 4096);
+    if (!plug_app_is_docker(job->task)) {
+        return;
+    }
+    if (plug_app_needs_engine(job->task, &setting)) {
+        mu_pairs_set(&c->tasks, job->id, mu_buf_str(&setting));
+    }
+    if (plug_has_unconfirmed_image(job->task)) {
+        write_obstacle(c->w, job->id, "image", job->task->image);
+    }
+}
+
+static void note_agent(void *arg, const void *row)
+{
+    struct switch_check *c = arg;
+    free(c->hostname);
+    c->hostname = plug_strdup(((const struct mu_agent_row *)row)->hostname);
+}
+
+static void note_engine(void *arg, const void *row)
+{
+    struct switch_check *c = arg;
+    const struct plug_engine_host_row *h = row;
+    c->has_other_engine = c->has_other_engine || strcmp(h->hostname, c->hostname) != 0;
+}
+
+/* Between its runs, a job is on no host. It cannot follow if the last engine goes. */
+static int check_jobs(const struct mu_core *core, struct switch_check *c)
+{
+    int rc = core->query(core, PLUG_Q_ENGINE_HOSTS, NULL, note_engine, c);
+    return rc < 0 || c->has_other_engine
+               ? rc
+               : core->query(core, PLUG_Q_JOB, NULL, check_job, c);
 }
 
 void mst_on_runtime_switch(void *arg,
@@ -99,7 +138,7 @@ void mst_on_runtime_switch(void *arg,
     }
     struct mst_object o;
     struct switch_check c = {.agent_id = req->params[0], .w = &o.w};
-    if (core->query(core, MU_Q_AGENTS, c.agent_id, ignore_agent, NULL) <= 0) {
+    if (core->query(core, MU_Q_AGENTS, c.agent_id, note_agent, &c) <= 0) {
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT,
                       "No agent with the id '%.64s' is registered.", c.agent_id);
         return;
@@ -111,10 +150,12 @@ void mst_on_runtime_switch(void *arg,
     for (size_t i = 0; rc >= 0 && i < c.apps.count; i++) {
         rc = core->query(core, MU_Q_APPS, c.apps.v[i], check_app, &c);
     }
+    rc = rc < 0 ? rc : check_jobs(core, &c);
     for (size_t i = 0; i < c.tasks.count; i++) {
         write_obstacle(&o.w, c.tasks.v[i].key, "setting", c.tasks.v[i].value);
     }
     mu_jw_array_end(&o.w);
+    free(c.hostname);
     mu_strings_release(&c.apps);
     mu_pairs_release(&c.tasks);
     /* MU_E_UNSUPPORTED: this master has no app scheduler. */
