@@ -62,8 +62,8 @@ def each_setting_has_one_owner():
         check(not any("edited" in app for app in C.get(f"/muster/projects/{p.name}")["apps"]), "the project announces no reset")
 
         p.define()
-        p.do(APPLY, program=versions.OLD)
-        p.has("hand", "the released client removes only the file's domain")
+        p.do(APPLY, program=cluster.MUSTER if cluster.IS_SHORT else versions.OLD)
+        p.has("hand", "the client removes only the file's domain")
         for target in ("@/web", "@"):
             p.do(f"app rollback {target} 1")
             p.has("file hand", "a rollback keeps the later settings")
