@@ -12,7 +12,8 @@ struct definitions {
     const struct mu_app *v[APPS_MAX + 1]; /* with the app of placement.c */
     uint32_t running[APPS_MAX + 1];
     size_t count;
-    bool is_restless; /* an app lacks instances, or is being deployed */
+    bool is_restless;       /* an app lacks instances, or is being deployed */
+    bool has_outdated_home; /* an app has changed its volumes while this home was idle */
 };
 
 static void take_app(void *arg, const void *data)
@@ -23,6 +24,23 @@ static void take_app(void *arg, const void *data)
     d->v[d->count++] = mu_app_ref(row->app);
     d->is_restless = d->is_restless || row->deployment_count > 0 ||
                      row->running != row->app->instances;
+}
+
+static void take_idle_home(void *arg, const void *data)
+{
+    struct definitions *d = arg;
+    const struct mu_home_row *row = data;
+    for (size_t i = 0; !row->is_wanted && i < d->count; i++) {
+        const struct mu_app *app = d->v[i];
+        if (strcmp(app->id, row->app_id) != 0) {
+            continue;
+        }
+        bool differs = app->disk_count != row->volume_count;
+        for (size_t k = 0; !differs && k < app->disk_count; k++) {
+            differs = app->disks[k].size_milli != row->volumes[k].size_milli;
+        }
+        d->has_outdated_home = d->has_outdated_home || differs;
+    }
 }
 
 static void release_definitions(struct definitions *d)
@@ -39,6 +57,7 @@ static void read_definitions(struct sim *s, struct definitions *out)
     const struct scheduler *scheduler = s->masters[sim_ready(s)].scheduler;
     (void)scheduler_query(scheduler, &s->now, MU_Q_APPS, NULL, take_app, out);
     (void)scheduler_query(scheduler, &s->now, MU_Q_PODS, NULL, take_app, out);
+    (void)scheduler_query(scheduler, &s->now, MU_Q_HOMES, NULL, take_idle_home, out);
 }
 
 static size_t await_leader(struct sim *s)
@@ -236,11 +255,12 @@ static void strike(struct sim *s, const struct definitions *d, const struct stor
             after.starts - before.starts, after.running, before.running, after.volumes,
             before.volumes);
     }
-    sim_check_end(s);
-    if (!s->failed) {
+    /* An orphan comes first, because its row tells the cause of other failures. */
+    if (!s->failed && sim_ready(s) != MASTERS_MAX) {
         (void)scheduler_query(s->masters[sim_ready(s)].scheduler, &s->now, MU_Q_ORPHANS,
                               NULL, take_orphan, s);
     }
+    sim_check_end(s);
 }
 
 void sim_disaster(struct sim *s)
@@ -261,7 +281,8 @@ void sim_disaster(struct sim *s)
     if (!s->failed && await_leader(s) != MASTERS_MAX && !d.is_restless) {
         read_definitions(s, &d);
     }
-    if (!s->failed && !d.is_restless) {
+    /* An imported app adopts no volumes that differ from its definition. */
+    if (!s->failed && !d.is_restless && (has_copy || !d.has_outdated_home)) {
         strike(s, &d, has_copy ? copies : NULL);
     }
     release_definitions(&d);
