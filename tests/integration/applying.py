@@ -427,7 +427,7 @@ def checks_lose_a_delay_that_nobody_has_written(c):
 
 
 def files_are_applied():
-    with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="") as c:
+    with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="", agent_flags=["--launcher=posix"]) as c:  # so it starts no images
         print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
                      a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,

@@ -13,6 +13,7 @@ from howto import ROOT, Page
 
 PROJECTS = sorted(path.parent for path in (ROOT / "tests/compose").glob("*/compose.yaml"))
 MUSTER = os.path.abspath(cluster.MUSTER)
+STARTS_NOTHING = ["--launcher=posix"]  # otherwise a host without Docker would pull the images, and run them natively
 
 
 def muster(folder, *arguments, code=0):
@@ -177,7 +178,7 @@ def services_join_the_private_network():
 
 def a_project_keeps_its_form():
     """The agent has neither Docker nor the private network, so nothing starts."""
-    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="", agent_flags=STARTS_NOTHING) as c:
         def run(line, code=0, name="db"):
             pathlib.Path(scratch, "compose.yaml").write_text(f"services: {{{name}: {{image: redis, scale: 0}}}}")
             return muster(scratch, *line.split(), "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{c.api}", code=code).stderr
@@ -207,7 +208,7 @@ def a_project_keeps_its_form():
 
 def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
     text = "services:\n  plain: {image: a, scale: 0%s}\n  routed: {image: a, scale: 0, expose: [81], deploy: {labels: [traefik.enable=true]}}\n"
-    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="", agent_flags=STARTS_NOTHING) as c:
         def apply(more):
             pathlib.Path(scratch, "compose.yaml").write_text(text % more)
             done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=old")
@@ -238,7 +239,7 @@ def the_leader_keeps_no_removed_setting():
     settings = {"whenUnhealthy": "replace", "rerun": False, "dockerStop": False, "directClients": False, "directPeers": False, "quickFailover": False,
                 "keepSpread": False, "maxRestarts": 3, "reachableFrom": ["/ops"], "aliases": ["other"], "neverTwice": True, "backoffSeconds": 9,
                 "release": {"onFailure": "pause"}, "constraints": [["hostname", "UNIQUE"]], "killSelection": "OLDEST_FIRST", "acceptedResourceRoles": ["*"]}
-    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="", agent_flags=STARTS_NOTHING) as c:
         def stored_after(own, job):
             web = {"image": "a", "scale": 0, "ports": ["8000:80"], "healthcheck": {"test": "true"}, "x-muster": own,
                    "depends_on": {"job": {"condition": "service_completed_successfully"}}}
@@ -416,7 +417,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
         canary = Page("update-an-app.md").block("canary:").replace("build: .", "image: nginx")
         for name, text in (("compose.yaml", page.block("image: postgres:16")), ("own.yaml", canary), ("password.txt", "hidden")):
             (folder / name).write_text(text)
-        with Cluster(docker="", flags=[f"--secrets_key={folder}/key"]) as c:
+        with Cluster(docker="", agent_flags=STARTS_NOTHING, flags=[f"--secrets_key={folder}/key"]) as c:
             url = f"--url=127.0.0.1:{c.api}"
             c.accepted("PUT", "/muster/secrets/company/licence", "hidden")
             for project in PROJECTS:

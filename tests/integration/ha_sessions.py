@@ -317,7 +317,7 @@ def a_dns_server_that_stops_answering_causes_no_failover():
                     c.wait_write()
                     c.zk.start(server)
                     c.zk.wait_synced()
-                check(names.asked > asked, "a lost connection causes a new DNS look-up", (asked, names.asked))
+                wait(lambda: names.asked > asked, "a lost connection causes a new DNS look-up")
                 leads_on(c, leader, elected)
                 goes_on(c, want)
         finally:

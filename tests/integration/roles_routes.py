@@ -90,6 +90,7 @@ GET /muster/frameworks
 GET /muster/frameworks/{id} /muster/frameworks/%framework
 GET /muster/masters =200,404,409
 GET /muster/nodes
+GET /muster/plugins
 GET /muster/nodes/{id} /muster/nodes/%node
 GET /muster/nodes/{id}/agent/muster/tasks/{task}/output /muster/nodes/%node/agent/muster/tasks/$task/output?framework=%framework
 GET /muster/tasks
@@ -201,10 +202,12 @@ GET,POST /ui/exec/{task} ~ =200,204,400,426
 POST /muster/backups/operations <restore =409
 """, "admin": """
 GET /muster/nodes/{id}/agent/state /muster/nodes/%node/agent/state
+GET /muster/nodes/{id}/agent/muster/own-plugins /muster/nodes/%node/agent/muster/own-plugins
 GET /muster/nodes/{id}/agent/muster/usage /muster/nodes/%node/agent/muster/usage
 GET /muster/nodes/{id}/agent/files/{verb} /muster/nodes/%node/agent/files/browse?path=/
 GET,POST /muster/nodes/{id}/agent/{rest...} /muster/nodes/%node/agent/api/v1
 GET /muster/stats /muster/stats?host=127.0.0.1
+GET /muster/nodes/{id}/switch /muster/nodes/%node/switch
 GET,POST /muster/nodes/{id}/reboot
 POST /muster/nodes/{id}/vacate
 GET,POST /files/browse /files/browse?path=/master/log
@@ -272,6 +275,7 @@ GET /muster/images/masters/wanted
 GET /muster/images/masters/readers/{principal}/{hex}
 POST /muster/masters
 GET /muster/masters/roster
+GET /muster/own-plugins
 GET /muster/one-port
 PUT /muster/one-port
 DELETE /muster/one-port
