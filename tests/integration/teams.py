@@ -24,7 +24,7 @@ def send(who, method, path, body=None):
 
 
 def app(app_id, mem, **more):
-    """A deployer needs a container. This cluster has no Docker, so the app waits forever."""
+    """A deployer needs a container. This cluster starts no images, so the app waits forever."""
     return {"id": app_id, "cpus": 0.1, "mem": mem, "networks": [{"mode": "container/bridge"}], "container": {"type": "DOCKER", "docker": {"image": "unused"}}, **more}
 
 
@@ -104,7 +104,7 @@ def bad_quotas_are_refused():
 
 if __name__ == "__main__":
     with files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret") as f, signed_in("ops", "ops-secret"):
-        with Cluster(two_processes=True, docker=False, agent_flags=[f"--credential=file://{f['agent']}"],
+        with Cluster(two_processes=True, docker=False, agent_flags=["--launcher=posix", f"--credential=file://{f['agent']}"],
                      flags=[f"--credentials={f['users']}", "--max_running_deployments=3", *people_kit.CLOSED]) as C:
             people_kit.wait_loaded(C.api)
             TOKENS["admin"] = people_kit.token(C.api, "admin", "admin")
