@@ -58,7 +58,8 @@ TASKS = {
     "number": ("number", parameters("group-add staff", "group-add 77", "workdir /opt/new", "entrypoint probe"), {}, PROCESS),
     "tuned": ("plain", parameters(
         "user web", "init true", "hostname web1", "domainname example.test", "add-host db:192.0.2.7", "dns 192.0.2.54", "dns-search own.test", "unset-env SHAPE",
-        "env COLOUR=red", "read-only true", "tmpfs /opt:exec,size=1m", "tmpfs /run", "volume /declared", "shm-size 8m", "ulimit nofile=500:600", "ulimit stack=4194304:6291456", "pids-limit 50",
+        "env COLOUR=red", "read-only true", "tmpfs /opt:exec,size=1m", "tmpfs /run", "volume /declared", "shm-size 8m",
+        "ulimit nofile=500:600", "ulimit stack=4194304:6291456", "pids-limit 50",
         "cpus 0.25", "memory-swap 100m", "oom-score-adj 300", "cap-drop ALL", "cap-add net_admin", "security-opt no-new-privileges", "sysctl net.core.somaxconn=77",
         "sysctl kernel.msgmax=7777", "stop-signal USR1", "open-stdin true", "device /dev/full:/dev/mine:r"), BRIDGE, ALL + [
             ("init", "cat /proc/1/comm", "docker-init"),
