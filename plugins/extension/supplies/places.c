@@ -42,7 +42,7 @@ static void on_own_agent(void *out, const void *row)
 
 static void on_engine_dir(void *out, const char *dir)
 {
-    add_place(out, dir, "images and containers");
+    add_place(out, dir, "Docker");
 }
 
 static void add_flag_dirs(struct mu_pairs *out, const struct mu_core *core)
