@@ -92,7 +92,7 @@ def the_later_command_wins(c):
     late.ends(5, "Somebody has changed /shop/web")
 
     with turn(c, "/shop/job"):
-        Pipeline(c, "8", "--timeout=100ms").ends(5, "still sending")
+        Pipeline(c, "8", "--timeout=1s").ends(5, "still sending")
         patient = Pipeline(c, "8")
         patient.go_on()
     patient.ends(0).is_released()
@@ -113,7 +113,7 @@ def a_command_waits_for_a_release(c):
 
     for commit, end in (1, "good"), (3, "bad"):
         r.finish(start(commit, "--detach"), 0)
-        r.finish(start(commit + 1, "--timeout=100ms"), 5, "is in the way")
+        r.finish(start(commit + 1, "--timeout=1s"), 5, "is in the way")
         newer = start(commit + 1, "--timeout=2m")
         read_until(newer, "Waiting for the deployment")
         if end == "bad":
