@@ -148,6 +148,9 @@ struct job_calls {
     /* Has this leader given volumes of the home to an attempt that has not ended? `uuid`
      * is that of struct mu_home_row. */
     bool (*uses_home)(void *instance, const char *uuid);
+    /* The views run ahead of the store. Does this version of a job, or its deletion,
+     * still wait for its commit? Then its command has no result yet. */
+    bool (*is_storing)(void *instance, const char *id, int64_t version_ms);
 };
 
 #endif

@@ -1,7 +1,9 @@
 """Releases, rollbacks, stops and removals of whole projects. Run under with-dockerd."""
+import concurrent.futures
 import contextlib
 import json
 import subprocess
+import threading
 
 import access
 import cluster
@@ -142,6 +144,27 @@ def an_existing_group_stops_and_starts():
         settle(c)
         has((counts(c), [on for _, on in jobs(c).values()]), ({"web": 2, "side": 1}, [True, True]), "an apply brings everything back")
         check(not any("edited" in a for a in project(c)["apps"]), "and undoes the edit")
+
+
+def a_reader_does_not_change_how_a_job_is_recorded():
+    with Cluster(docker="") as c, concurrent.futures.ThreadPoolExecutor() as pool:
+        apply(Repository(c, "shop"), [app("web")])
+        done = threading.Event()
+
+        def read():  # each request updates the list of releases, also while a job waits for its commit
+            while not done.is_set():
+                project(c)
+
+        readers = [pool.submit(read) for _ in range(2)]
+        try:
+            for _ in range(8):
+                c.accepted("PUT", "/muster/jobs/shop.mine", job("shop.mine", "true"))
+                c.accepted("DELETE", "/muster/jobs/shop.mine")
+        finally:
+            done.set()
+        for reader in readers:
+            reader.result()
+        has({line.split()[1] for line in story(c)[1:]}, {"edit"}, "each change counts as an edit")
 
 
 def a_removal_outlasts_its_leader_and_spares_a_lender():
@@ -371,7 +394,7 @@ def a_command_that_dies_leaves_an_interrupted_release():
 if __name__ == "__main__":
     cluster.main(a_rollback_takes_back_a_whole_release, an_existing_group_stops_and_starts, a_removal_outlasts_its_leader_and_spares_a_lender,
                  no_rollback_returns_to_a_release_that_was_taken_back, a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
-                 a_forced_change_of_a_start_starts_no_older_version, pods_belong_to_a_project_and_its_neighbours_do_not,
+                 a_forced_change_of_a_start_starts_no_older_version, pods_belong_to_a_project_and_its_neighbours_do_not, a_reader_does_not_change_how_a_job_is_recorded,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
                  *cluster.if_docker(a_service_is_renamed_while_its_project_is_down), *cluster.if_docker(a_removal_loses_no_relative_path_unasked),
                  *cluster.if_long(a_backup_saves_each_service, a_command_that_dies_leaves_an_interrupted_release))

@@ -165,11 +165,26 @@ static void find_app_facts(struct recording *w, const struct prj_app *a)
     }
 }
 
+/* The note with a job's author and source comes only after the commit. A fact that was
+ * recorded earlier would lack both. */
+static bool
+waits_for_commit(const struct recording *w, const char *id, int64_t version_ms)
+{
+    const struct prj_sources *from = &w->p->from;
+    bool waits =
+        prj_is_job(id) && from->jobs->is_storing(from->scheduler, id, version_ms);
+    if (waits) {
+        prj_look_within(w->p, w->j, PARTIAL_LOOK_MS);
+    }
+    return waits;
+}
+
 static void find_job_fact(struct recording *w, const struct job *job)
 {
     const struct prj_member *m = prj_book_member(&w->j->book, job->id);
     struct prj_fact f = {.event = PRJ_CREATED, .id = job->id, .at_ms = job->version_ms};
-    if (job->is_once || (m != NULL && m->version_ms == job->version_ms)) {
+    if (job->is_once || (m != NULL && m->version_ms == job->version_ms) ||
+        waits_for_commit(w, job->id, job->version_ms)) {
         return;
     }
     if (m != NULL) {
@@ -193,7 +208,7 @@ static void find_deletions(struct recording *w)
         bool is_gone = prj_is_job(id) ? w->p->from.jobs != NULL &&
                                             prj_survey_job(&j->survey, id) == NULL
                                       : prj_survey_app(&j->survey, id) == NULL;
-        if (is_gone) {
+        if (is_gone && !waits_for_commit(w, id, j->book.members.v[i].version_ms)) {
             mu_strings_add(&w->gone, id);
             struct prj_fact f = {.event = PRJ_DELETED,
                                  .id = w->gone.v[w->gone.count - 1],

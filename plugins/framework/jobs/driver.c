@@ -706,6 +706,12 @@ static bool call_uses_home(void *instance, const char *uuid)
     return d->is_leading && jobs_view_uses_home(d->machine, uuid);
 }
 
+static bool call_is_storing(void *instance, const char *id, int64_t version_ms)
+{
+    const struct jobs_driver *d = instance;
+    return d->is_leading && jobs_view_is_storing(d->machine, id, version_ms);
+}
+
 const struct job_calls jobs_driver_calls = {
     .submit = call_submit,
     .job = call_job,
@@ -714,6 +720,7 @@ const struct job_calls jobs_driver_calls = {
     .watch = call_watch,
     .unwatch = call_unwatch,
     .uses_home = call_uses_home,
+    .is_storing = call_is_storing,
 };
 
 /* ---- the interface "jobs" ---- */

@@ -267,6 +267,9 @@ const struct mu_app *jobs_view_task_definition(const struct jobs_machine *m,
                                                const char *task_id,
                                                const char *agent_id);
 bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid);
+bool jobs_view_is_storing(const struct jobs_machine *m,
+                          const char *id,
+                          int64_t version_ms);
 /* See apps/active_runs.h. */
 void jobs_view_active(const struct jobs_machine *m,
                       void (*cb)(void *arg, const char *path, const struct mu_app *task),

@@ -120,6 +120,22 @@ void jobs_store_drop_job(struct jobs_machine *m, const char *id, int64_t version
     jobs_store_drop(m, &rec);
 }
 
+bool jobs_store_has_pending_job(const struct jobs_machine *m,
+                                const char *id,
+                                int64_t version_ms)
+{
+    struct jobs_record rec = record_of(JOBS_REC_JOB, id);
+    char key[JOBS_KEY_MAX];
+    rec.version_ms = version_ms;
+    jobs_record_key(&rec, key);
+    mu_list_each (struct jobs_batch, b, &m->batches, link) {
+        if (mu_map_get(&b->records, key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void jobs_store_state(struct jobs_machine *m, const struct jobs_entry *e)
 {
     struct jobs_record rec = record_of(JOBS_REC_STATE, e->id);

@@ -24,6 +24,10 @@ void jobs_store_cut(struct jobs_machine *m);
 void jobs_store_framework(struct jobs_machine *m);
 void jobs_store_job(struct jobs_machine *m, const struct job *job);
 void jobs_store_drop_job(struct jobs_machine *m, const char *id, int64_t version_ms);
+/* Is the result of either function not committed yet? */
+bool jobs_store_has_pending_job(const struct jobs_machine *m,
+                                const char *id,
+                                int64_t version_ms);
 /* This removes the record of a deleted job. */
 void jobs_store_state(struct jobs_machine *m, const struct jobs_entry *e);
 /* This also tells the watchers. */

@@ -3,6 +3,7 @@
 #include "machine/effects.h"
 #include "machine/machine.h"
 #include "machine/runs.h"
+#include "machine/store.h"
 #include "machine/waiting.h"
 
 int jobs_view_status(const struct jobs_machine *m)
@@ -139,6 +140,13 @@ bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid)
         }
     }
     return false;
+}
+
+bool jobs_view_is_storing(const struct jobs_machine *m,
+                          const char *id,
+                          int64_t version_ms)
+{
+    return jobs_store_has_pending_job(m, id, version_ms);
 }
 
 void jobs_view_active(const struct jobs_machine *m,
