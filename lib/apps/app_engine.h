@@ -8,10 +8,6 @@
 #include "containers/docker/engine_only.h"
 #include "containers/images/pins.h"
 
-/* A value beside enum mu_misfit: an instance runs on a native host, its replacement needs
- * an engine, and no host with an engine can take it. */
-enum { PLUG_MISFIT_NEEDS_DOCKER = 2 };
-
 static inline bool plug_app_is_docker(const struct mu_app *app)
 {
     return app->pod == NULL && app->container_type == MU_CONTAINER_DOCKER;

@@ -1,7 +1,7 @@
 /* Tells what an option of `docker run` does as a parameter of a container, so that a
- * master can warn of it before any agent sees it. The containerizer's table in
- * plugins/containerizer/docker/settings/params.c decides, and a test compares the two.
- * The rule run_tasks also learns here which user a container gets. */
+ * master can warn of it before any agent sees it. The table in docker/params.c
+ * decides, and a test compares the two. The rule run_tasks also learns here which user a
+ * container gets. */
 #ifndef PLUG_DOCKER_OPTIONS_H
 #define PLUG_DOCKER_OPTIONS_H
 

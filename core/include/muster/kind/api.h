@@ -191,7 +191,13 @@ struct mu_hazard {
     struct mu_named named; /* of `text`; zeroed: nobody */
 };
 enum mu_limit { MU_LIMIT_OTHER, MU_LIMIT_DEPLOYMENTS, MU_LIMIT_SERVICE_PORTS };
-enum mu_misfit { MU_MISFIT_OTHER, MU_MISFIT_SECRETS_DIR /* the best host has none */ };
+enum mu_misfit {
+    MU_MISFIT_OTHER,
+    MU_MISFIT_SECRETS_DIR, /* the best host has none */
+    /* Since 0.13: an instance runs on a native host, its replacement needs a Docker
+     * engine, and no host with an engine can take it. */
+    MU_MISFIT_NEEDS_DOCKER
+};
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_NOT_LEADER,

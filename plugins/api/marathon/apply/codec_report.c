@@ -5,7 +5,6 @@
 
 #include <muster/json_writer.h>
 
-#include "apps/app_engine.h"
 #include "apps/app_secrets.h"
 #include "apps/compose_service.h"
 #include "apps/task_key.h"
@@ -124,10 +123,9 @@ bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
         plug_kv_optional(&p->w, "misfit", item->misfit);
         if (item->misfit != NULL) {
             mu_jw_kv_string(&p->w, "misfitKind",
-                            item->misfit_kind == MU_MISFIT_SECRETS_DIR ? "secrets_dir"
-                            : item->misfit_kind == PLUG_MISFIT_NEEDS_DOCKER
-                                ? "needs_docker"
-                                : "other");
+                            item->misfit_kind == MU_MISFIT_SECRETS_DIR    ? "secrets_dir"
+                            : item->misfit_kind == MU_MISFIT_NEEDS_DOCKER ? "needs_docker"
+                                                                          : "other");
         }
         write_unstored(&p->w, item);
         mu_jw_object_end(&p->w);

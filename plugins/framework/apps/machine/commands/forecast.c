@@ -243,7 +243,7 @@ static void refuse_app(const struct forecast *f, struct forecast_app *a, char *m
     }
     f->misfit_kinds[a->index] = a->lacks_secrets_dir ? MU_MISFIT_SECRETS_DIR
                                 : a->needs_engine && a->leaves_native_host
-                                    ? PLUG_MISFIT_NEEDS_DOCKER
+                                    ? MU_MISFIT_NEEDS_DOCKER
                                     : MU_MISFIT_OTHER;
     f->misfits[a->index] = mu_xasprintf(
         "%s (%s%s).", misfit, f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
