@@ -434,6 +434,20 @@ static void a_borrower_says_what_it_waits_for(void **state)
     world_close(&w);
 }
 
+static void a_borrower_names_the_obstacle_of_its_lender(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    struct mu_app *lender = on(&w, 0, holder("/volumes", "a"));
+    set_text(&lender->constraints[0].value, "nowhere");
+    assert_ok(&w, put(&w, lender));
+    assert_ok(&w, put(&w, borrow(make_app("/web", 1), "/volumes a")));
+    assert_waits(&w, "/web", "no host takes /volumes: ");
+    assert_waits(&w, "/web", "nowhere");
+    world_close(&w);
+}
+
 /* ---- a database under a new name ---- */
 
 static void assert_one_database(struct world *w)
@@ -536,6 +550,7 @@ int main(void)
         cmocka_unit_test(a_new_holder_goes_to_the_data_of_its_borrower),
         cmocka_unit_test(changes_that_would_break_a_loan_are_refused),
         cmocka_unit_test(a_borrower_says_what_it_waits_for),
+        cmocka_unit_test(a_borrower_names_the_obstacle_of_its_lender),
         cmocka_unit_test(a_rollback_stops_the_successor_first),
         cmocka_unit_test(an_unreachable_borrower_is_awaited),
     };

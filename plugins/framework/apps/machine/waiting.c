@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "containers/images/pins.h"
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
@@ -306,6 +307,26 @@ put_vacancy(const struct scheduler *s, const struct sched_app *a, struct mu_buf 
     }
 }
 
+/* Returns true if the app waits for another app's volume. If no host takes that app, its
+ * obstacle is the one that the user has to remove. */
+static bool
+put_lender(const struct scheduler *s, const struct mu_app *def, struct mu_buf *out)
+{
+    if (def->borrows.count == 0 || lending_find(s, def, NULL, out) != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < def->borrows.count; i++) {
+        const char *id = plug_borrow_at(def, i).lender;
+        const struct sched_app *lender = app_get(s, id);
+        const char *refusal = lender != NULL ? needs_refusal(&lender->launch) : "";
+        if (refusal[0] != '\0' && homes_first(s, id) == NULL) {
+            (void)mu_buf_printf(out, "; no host takes %s: %s", id, refusal);
+            break;
+        }
+    }
+    return true;
+}
+
 /* Returns true if the scheduler itself holds the launch back, and then says why. */
 static bool put_own_hold(const struct scheduler *s,
                          const struct sched_app *a,
@@ -313,8 +334,7 @@ static bool put_own_hold(const struct scheduler *s,
                          struct mu_buf *out)
 {
     return orphans_put_wait(s, a->launch.def, now_ms, out) ||
-           (a->launch.def->borrows.count > 0 &&
-            lending_find(s, a->launch.def, NULL, out) == NULL) ||
+           put_lender(s, a->launch.def, out) ||
            (plug_images_are_pending(a->launch.def) && resolving_put_waiting(s, a, out)) ||
            partners_put_waiting(s, a, out);
 }
