@@ -90,7 +90,7 @@ int cli_node_switch(struct cli_session *s)
         cli_say(s, "All tasks of %s can follow.", host);
     }
     if (is_dry_run) {
-        return CLI_DONE;
+        return is_refused ? CLI_FAILED : CLI_DONE;
     }
     if (is_refused) {
         cli_error(s, "%s was not drained.", host);

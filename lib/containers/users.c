@@ -207,13 +207,13 @@ static int resolve_image_user(struct user_lookup *l, struct mu_error *err)
     set_only_group(&l->user, 0);
     if (!(has_uid && has_gid) && !find_image_user(l, who, &l->user) && !has_uid) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "the image's user '%s' is not in its /etc/passwd", who);
+                       "the user '%s' is not in the image's /etc/passwd", who);
     }
     if (has_gid) {
         set_only_group(&l->user, gid);
     } else if (!find_image_groups(l, true) && l->group != NULL) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "the image's group '%s' is not in its /etc/group", l->group);
+                       "the group '%s' is not in the image's /etc/group", l->group);
     }
     return 0;
 }

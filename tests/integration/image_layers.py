@@ -74,7 +74,7 @@ def the_user_is_looked_up_through_the_layers():
             if uid:
                 check(run(c, name, name, cmd="id -u; exec sleep 1000").strip() == uid, "the user of the upper layer counts", name)
             else:
-                check("is not in its /etc/passwd" in failure_of(c, name, name), "a removed or too deep file is not found", name)
+                check("is not in the image's /etc/passwd" in failure_of(c, name, name), "a removed or too deep file is not found", name)
 
 
 def known_layers_are_neither_downloaded_nor_unpacked_again():

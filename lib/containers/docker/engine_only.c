@@ -57,6 +57,16 @@ static const char *find_compose_key(const char *parameter)
         {"share-pid", "another service's pid"},
         {"join-ipc", "ipc"},
         {"share-ipc", "another service's ipc"},
+        {"log-driver", "logging.driver"},
+        {"log-opt", "logging.options"},
+        {"cpuset-cpus", "cpuset"},
+        {"cgroupns", "cgroup"},
+        {"blkio-weight", "blkio_config"},
+        {"blkio-weight-device", "blkio_config"},
+        {"device-read-bps", "blkio_config"},
+        {"device-write-bps", "blkio_config"},
+        {"device-read-iops", "blkio_config"},
+        {"device-write-iops", "blkio_config"},
     };
     if (parameter == NULL) {
         return NULL;

@@ -145,10 +145,10 @@ static void user_is_found_in_the_image(void **state)
         {"4321", "4321 0 0 /"},
         {"4321:staff", "4321 50 50 /"},
         {":staff", "0 50 50 /root"},
-        {"nobody-here", "the image's user 'nobody-here' is not in its /etc/passwd"},
-        {"app:none", "the image's group 'none' is not in its /etc/group"},
-        {"-1", "the image's user '-1' is not in its /etc/passwd"},
-        {"4294967296", "the image's user '4294967296' is not in its /etc/passwd"},
+        {"nobody-here", "the user 'nobody-here' is not in the image's /etc/passwd"},
+        {"app:none", "the group 'none' is not in the image's /etc/group"},
+        {"-1", "the user '-1' is not in the image's /etc/passwd"},
+        {"4294967296", "the user '4294967296' is not in the image's /etc/passwd"},
     };
     sub_dir(*state, "etc");
     put(*state, "etc/passwd",
