@@ -11,18 +11,36 @@ bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard)
     return cli_has(args, guard) || cli_has(args, CLI_FORCE);
 }
 
+/* The value of `allow` for this option, or NULL if the user has not given such a flag. */
+static const char *given_guard(const struct cli_arguments *args, enum cli_option o)
+{
+    if (!cli_option_is_guard(o) || !cli_has(args, o)) {
+        return NULL;
+    }
+    const char *name = cli_option_row(o)->name;
+    if (strncmp(name, "allow-", strlen("allow-")) == 0) {
+        name += strlen("allow-");
+    }
+    return plug_guard_parse(name) != 0 ? name : NULL;
+}
+
+bool cli_skips_named_guard(const struct cli_arguments *args, const char *name)
+{
+    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
+        const char *given = given_guard(args, o);
+        if (given != NULL && strcmp(given, name) == 0) {
+            return true;
+        }
+    }
+    return cli_has(args, CLI_FORCE);
+}
+
 json_t *cli_guards_encode(const struct cli_arguments *args)
 {
     json_auto_t *names = json_array();
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        if (!cli_option_is_guard(o) || !cli_has(args, o)) {
-            continue;
-        }
-        const char *name = cli_option_row(o)->name;
-        if (strncmp(name, "allow-", strlen("allow-")) == 0) {
-            name += strlen("allow-");
-        }
-        if (plug_guard_parse(name) != 0) {
+        const char *name = given_guard(args, o);
+        if (name != NULL) {
             (void)json_array_append_new(names, json_string(name));
         }
     }

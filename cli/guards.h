@@ -13,6 +13,8 @@
 
 /* True if the user has given the guard's flag, or --force. */
 bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard);
+/* The same for the guard with this value of `allow`. */
+bool cli_skips_named_guard(const struct cli_arguments *args, const char *name);
 /* The list for the field `allow`, or NULL if it is empty. The caller owns it. */
 json_t *cli_guards_encode(const struct cli_arguments *args);
 /* The same as parameters, such as "&allow=data-loss", or "". The caller frees them. */

@@ -177,7 +177,8 @@ enum cli_option {
 /* Commands that start a deployment also have these options. */
 #define CLI_DEPLOYS CLI_DETACH, CLI_TIMEOUT, CLI_FORCE
 /* The guards of a change to an app, of a rollback, and of a release from files. */
-#define CLI_CHANGE_GUARDS GUARD_DEPLOYMENTS, GUARD_DATA_LOSS, GUARD_SHARED_DATA
+#define CLI_CHANGE_GUARDS                                                                \
+    GUARD_DEPLOYMENTS, GUARD_DATA_LOSS, GUARD_SHARED_DATA, GUARD_DOCKER_ONLY
 #define CLI_ROLLBACK_GUARDS CLI_CHANGE_GUARDS, GUARD_EMPTY_VOLUMES, GUARD_SUBPROJECTS
 #define CLI_PLAN_GUARDS GUARD_MANUAL_SETTINGS, GUARD_PROJECT_NAME, GUARD_VOLUME_NAMES
 #define CLI_RELEASE_GUARDS                                                               \

@@ -110,6 +110,13 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
         cli_hint(s, "If the services can share their files, add --allow-shared-data.");
         return CLI_FAILED;
     }
+    if (cli_is(hazard, "kind", "needsDocker")) {
+        cli_error(s,
+                  "Nothing is changed, because %s would stop until its host has Docker.",
+                  cli_text(hazard, "app"));
+        cli_hint(s, "If that is intended, add --allow-docker-only.");
+        return CLI_FAILED;
+    }
     cli_error(s, "Nothing is changed, because services would lose their data.");
     cli_hint(s, "Save it as shown above, and then add --allow-data-loss.%s",
              stack->group != NULL && !stack->is_private
@@ -172,9 +179,9 @@ int cli_losses_check(struct cli_session *s,
         } else {
             cli_hint(s, "Warning: %s", cli_text(hazard, "message"));
         }
-        bool shares = plug_hazard_shares_data(cli_text(hazard, "kind"));
         if (obstacle == NULL && json_is_true(json_object_get(hazard, "needsForce")) &&
-            !cli_skips_guard(&s->args, shares ? GUARD_SHARED_DATA : GUARD_DATA_LOSS)) {
+            !cli_skips_named_guard(&s->args,
+                                   plug_hazard_guard(cli_text(hazard, "kind")))) {
             obstacle = hazard;
         }
     }

@@ -49,23 +49,6 @@ static int check_secrets_exist(const struct cli_applying *a)
     return CLI_DONE;
 }
 
-/* Such a deployment would stop an instance, and then wait forever. */
-static int check_runtimes_suit(const struct cli_applying *a)
-{
-    const json_t *app =
-        cli_find(json_object_get(a->diff, "apps"), "misfitKind", "needs_docker");
-    if (app == NULL || cli_has(&a->s->args, CLI_FORCE)) {
-        return CLI_DONE;
-    }
-    cli_error(a->s,
-              "Nothing is changed, because %s runs on a native host, and its new "
-              "definition needs Docker.",
-              cli_text(app, "id"));
-    cli_hint(a->s, "Remove the setting, or first run 'muster node switch HOST docker'. "
-                   "With --force, it may stop until its host has Docker.");
-    return CLI_FAILED;
-}
-
 int cli_review_plan(struct cli_applying *a)
 {
     struct cli_session *s = a->s;
@@ -86,9 +69,6 @@ int cli_review_plan(struct cli_applying *a)
         return status;
     }
     if (!cli_skips_guard(&s->args, GUARD_SECRETS) && check_secrets_exist(a) != CLI_DONE) {
-        return CLI_FAILED;
-    }
-    if (check_runtimes_suit(a) != CLI_DONE) {
         return CLI_FAILED;
     }
     status = cli_counted_ports_check(s, a->sources.stack.group);

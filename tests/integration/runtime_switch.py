@@ -117,7 +117,7 @@ def a_host_switches_in_both_directions_with_its_volume():
             check(muster(c, "node", "undrain", "engine")[0] == 0, "the host takes tasks")
 
         create("db", COUNT, VOLUME)
-        create("cache", parameters=[{"key": "mount", "value": "type=volume,source=kept,target=/kept"}])
+        create("cache", parameters=[{"key": "mount", "value": "type=volume,source=kept,target=/kept"}, {"key": "volume", "value": "/unnamed"}])
         c.wait_running("cache", 1)
         first = starts(1, True)
         (c.dir / "compose.yaml").write_text(json.dumps({"name": "nightly", "services": {"report": {
@@ -126,6 +126,7 @@ def a_host_switches_in_both_directions_with_its_volume():
         check(status == 0, "the job is stored", said)
         code, text = muster(c, "node", "switch", "engine", "native", "--dry-run")
         check(code == 1 and "nightly.report cannot follow" in text, "a job between its runs is named", code, text)
+        check("/cache would lose the data in its anonymous volume '/unnamed'" in text, "an anonymous volume is named", text)
         check(muster(c, "job", "delete", "nightly.report")[0] == 0, "the job is deleted")
         status, said = muster(c, "node", "switch", "engine", "native")
         check(status != 0 and "/cache cannot follow" in said and "/db" not in said and node(c, "engine")["status"] == "active", "the switch stops before the drain", said)
@@ -141,6 +142,8 @@ def a_host_switches_in_both_directions_with_its_volume():
         (c.dir / "db.json").write_text(json.dumps(changed))
         status, said = muster(c, "apply", "-f", f"{c.dir}/db.json", "--detach")
         check(status != 0 and "log-driver=journald" in said and "Nothing is changed" in said, "a setting that needs Docker is refused", said)
+        status, _, answer = c.ask("PUT", "/v2/apps/db", changed)
+        check((status, answer.get("code")) == (422, "needsDocker"), "the API refuses it too", status, answer)
         check(c.running("db")[0]["id"] == second["id"] and not c.get("/v2/deployments"), "the database keeps running")
         switch("docker", "docker,mesos")
         last = starts(3, True)

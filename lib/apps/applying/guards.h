@@ -15,15 +15,17 @@ enum plug_guard {
     PLUG_GUARD_JOB_RUNS = 1 << 4,
     PLUG_GUARD_EMPTY_VOLUMES = 1 << 5,
     PLUG_GUARD_SUBPROJECTS = 1 << 6,
-    PLUG_GUARDS_ALL = (1 << 7) - 1,
+    PLUG_GUARD_DOCKER_ONLY = 1 << 7,
+    PLUG_GUARDS_ALL = (1 << 8) - 1,
 };
 
 /* Returns 0 for an unknown name. */
 static inline uint32_t plug_guard_parse(const char *name)
 {
     static const char *const names[] = {
-        "cancel-deployments", "data-loss",     "shared-data", "drop-manual-settings",
-        "stop-job-runs",      "empty-volumes", "subprojects", NULL};
+        "cancel-deployments",   "data-loss",     "shared-data",
+        "drop-manual-settings", "stop-job-runs", "empty-volumes",
+        "subprojects",          "docker-only",   NULL};
     for (unsigned i = 0; names[i] != NULL; i++) {
         if (strcmp(names[i], name) == 0) {
             return 1U << i;
@@ -39,23 +41,57 @@ static inline uint32_t plug_guard_parse_parameter(const char *parameter)
     return strncmp(parameter, "allow=", len) == 0 ? plug_guard_parse(parameter + len) : 0;
 }
 
+/* One kind of risk that the app scheduler finds. */
+struct plug_hazard_row {
+    uint32_t kind; /* enum mu_hazard_kind */
+    /* The `kind` of a plan's hazards, and the `code` of a refusal. It never changes. */
+    const char *code;
+    const char *guard; /* the value of `allow` that accepts the risk */
+};
+
+/* The last row is zeroed. */
+static inline const struct plug_hazard_row *plug_hazard_rows(void)
+{
+    static const struct plug_hazard_row rows[] = {
+        {MU_HAZARD_ANONYMOUS_VOLUME, "anonymousVolume", "data-loss"},
+        {MU_HAZARD_UNMOUNTED_VOLUME, "unmountedVolume", "data-loss"},
+        {MU_HAZARD_SECOND_INSTANCE, "secondInstance", "shared-data"},
+        {MU_HAZARD_SECOND_SERVICE, "secondService", "shared-data"},
+        {MU_HAZARD_NEEDS_DOCKER, "needsDocker", "docker-only"},
+        {0},
+    };
+    return rows;
+}
+
+/* For 0, the result is the zeroed row. */
+static inline const struct plug_hazard_row *plug_hazard_of_kind(uint32_t kind)
+{
+    const struct plug_hazard_row *row = plug_hazard_rows();
+    while (row->kind != 0 && row->kind != kind) {
+        row++;
+    }
+    return row;
+}
+
+/* An unknown code, from a newer leader, counts as a loss of data. */
+static inline const char *plug_hazard_guard(const char *code)
+{
+    for (const struct plug_hazard_row *row = plug_hazard_rows(); row->kind != 0; row++) {
+        if (strcmp(row->code, code) == 0) {
+            return row->guard;
+        }
+    }
+    return "data-loss";
+}
+
 /* The `accepted_hazards` of a command that skips these guards. */
 static inline uint32_t plug_guards_hazards(uint32_t allowed)
 {
     uint32_t hazards = 0;
-    if ((allowed & PLUG_GUARD_DATA_LOSS) != 0) {
-        hazards |= MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME;
-    }
-    if ((allowed & PLUG_GUARD_SHARED_DATA) != 0) {
-        hazards |= MU_HAZARD_SECOND_INSTANCE | MU_HAZARD_SECOND_SERVICE;
+    for (const struct plug_hazard_row *row = plug_hazard_rows(); row->kind != 0; row++) {
+        hazards |= (allowed & plug_guard_parse(row->guard)) != 0 ? row->kind : 0;
     }
     return hazards;
-}
-
-/* True if PLUG_GUARD_SHARED_DATA covers this `kind` of a plan's hazards. */
-static inline bool plug_hazard_shares_data(const char *kind)
-{
-    return strcmp(kind, "secondService") == 0 || strcmp(kind, "secondInstance") == 0;
 }
 
 #endif

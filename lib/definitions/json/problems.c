@@ -80,6 +80,9 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "message", p->is_shape ? "Invalid JSON" : "Object is not valid");
+    if (p->code != NULL) {
+        mu_jw_kv_string(&w, "code", p->code);
+    }
     plug_kv_array(&w, "details");
     for (size_t i = 0; i < p->count; i++) {
         /* Marathon groups all errors of a path in one entry, at the position of the first

@@ -57,6 +57,7 @@ struct mrt_problems { /* zeroed: none */
     struct mrt_look_up *look_ups; /* for codec_unknown.c */
     size_t look_up_count, look_up_cap;
     size_t spent_bytes;
+    const char *code; /* of a guard that has refused the request; NULL: none */
 };
 
 #define MRT_PATH_MAX 512

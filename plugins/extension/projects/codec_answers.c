@@ -559,6 +559,11 @@ int prj_status_of_code(int code)
     }
 }
 
+json_t *prj_coded_refusal(const char *text, const char *code)
+{
+    return json_pack("{s:o, s:s*}", "message", plug_string(text), "code", code);
+}
+
 json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment)
 {
     return json_pack("{s:o, s:o*, s:o*}", "message", plug_string(text), "busy",

@@ -20,6 +20,8 @@ json_t *prj_plan_answer(const struct prj_project *j,
                         const char *deployment,
                         int64_t version_ms);
 json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment);
+/* `code` is that of a guard (apps/applying/guards.h), or NULL. */
+json_t *prj_coded_refusal(const char *text, const char *code);
 /* The HTTP status for a scheduler's error. 503: the command may work later. */
 int prj_status_of_code(int code);
 

@@ -68,6 +68,7 @@ struct prj_operation {
     /* The refusal. `deployment` is then the one that is in the way, or NULL. */
     int status;
     char *text;
+    const char *code;
     bool is_busy;
 };
 
@@ -115,6 +116,7 @@ static void on_apps_answered(void *arg, const struct mu_command_result *r)
         mu_text_set(&o->deployment, r->conflicts[0]);
         refuse_operation(o, 409, PRJ_DEPLOYMENT_IN_THE_WAY);
     } else if (r->status < 0) {
+        o->code = plug_hazard_of_kind(r->refused_hazard)->code;
         refuse_for_code(o, r->status, plug_view_text(&o->viewer, r->text, r->named));
     } else if (o->stage == CHANGING_APPS && o->plan.apps.count > 0) {
         mu_text_set(&o->deployment, r->deployment_id);
@@ -452,9 +454,9 @@ static void end_operation(struct prj_operation *o)
 {
     struct prj *p = o->p;
     if (o->status != 0) {
-        plug_reply(
-            p->host, o->x, o->status,
-            prj_refusal_answer(o->text, o->is_busy, o->is_busy ? o->deployment : NULL));
+        plug_reply(p->host, o->x, o->status,
+                   o->is_busy ? prj_refusal_answer(o->text, true, o->deployment)
+                              : prj_coded_refusal(o->text, o->code));
     } else {
         adopt_deployment(o);
         plug_reply(

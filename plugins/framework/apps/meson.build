@@ -48,6 +48,7 @@ scheduler_sources = files(
     'machine/guards/guards.c',
     'machine/guards/hazards.c',
     'machine/guards/losses.c',
+    'machine/guards/runtimes.c',
     'machine/guards/writers.c',
     'machine/health/announce.c',
     'machine/health/excuses.c',

@@ -177,11 +177,16 @@ struct mu_move_row { /* since 0.9 */
 struct mu_named {
     const char *without, *app_id, *task_id, *framework_id, *role;
 };
-enum mu_hazard_kind { /* since 0.12 */
-                      MU_HAZARD_ANONYMOUS_VOLUME = 1,
-                      MU_HAZARD_UNMOUNTED_VOLUME = 2,
-                      MU_HAZARD_SECOND_INSTANCE = 4,
-                      MU_HAZARD_SECOND_SERVICE = 8
+/* Since 0.12. */
+enum mu_hazard_kind {
+    MU_HAZARD_ANONYMOUS_VOLUME = 1,
+    MU_HAZARD_UNMOUNTED_VOLUME = 2,
+    MU_HAZARD_SECOND_INSTANCE = 4,
+    MU_HAZARD_SECOND_SERVICE = 8,
+    /* The next ones exist since 0.13. */
+    MU_HAZARD_NEEDS_DOCKER = 16,   /* an instance would stop, and find no runtime */
+    MU_HAZARD_SPLIT_DATA = 32,     /* a second replica would get an empty volume */
+    MU_HAZARD_REPLACED_FOLDER = 64 /* an empty directory would replace one with data */
 };
 /* Since 0.12. A way in which a change can lose or damage data. */
 struct mu_hazard {
@@ -191,13 +196,7 @@ struct mu_hazard {
     struct mu_named named; /* of `text`; zeroed: nobody */
 };
 enum mu_limit { MU_LIMIT_OTHER, MU_LIMIT_DEPLOYMENTS, MU_LIMIT_SERVICE_PORTS };
-enum mu_misfit {
-    MU_MISFIT_OTHER,
-    MU_MISFIT_SECRETS_DIR, /* the best host has none */
-    /* Since 0.13: an instance runs on a native host, its replacement needs a Docker
-     * engine, and no host with an engine can take it. */
-    MU_MISFIT_NEEDS_DOCKER
-};
+enum mu_misfit { MU_MISFIT_OTHER, MU_MISFIT_SECRETS_DIR /* the best host has none */ };
 struct mu_command_result { /* valid during the callback */
     uint32_t struct_size;
     /* 0, MU_E_NOT_FOUND, MU_E_EXISTS, MU_E_CONFLICT, MU_E_INVALID, MU_E_NOT_LEADER,
@@ -236,6 +235,7 @@ struct mu_command_result { /* valid during the callback */
     const struct mu_pairs *disk_roots;
     const struct mu_hazard *hazards; /* since 0.12: of an accepted change */
     size_t hazard_count;
+    uint32_t refused_hazard; /* since 0.13, MU_E_INVALID: enum mu_hazard_kind, or 0 */
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 

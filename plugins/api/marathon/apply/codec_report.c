@@ -6,6 +6,7 @@
 #include <muster/json_writer.h>
 
 #include "apps/app_secrets.h"
+#include "apps/applying/guards.h"
 #include "apps/compose_service.h"
 #include "apps/task_key.h"
 #include "definitions/changes/codec_differences.h"
@@ -123,9 +124,8 @@ bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
         plug_kv_optional(&p->w, "misfit", item->misfit);
         if (item->misfit != NULL) {
             mu_jw_kv_string(&p->w, "misfitKind",
-                            item->misfit_kind == MU_MISFIT_SECRETS_DIR    ? "secrets_dir"
-                            : item->misfit_kind == MU_MISFIT_NEEDS_DOCKER ? "needs_docker"
-                                                                          : "other");
+                            item->misfit_kind == MU_MISFIT_SECRETS_DIR ? "secrets_dir"
+                                                                       : "other");
         }
         write_unstored(&p->w, item);
         mu_jw_object_end(&p->w);
@@ -269,21 +269,6 @@ write_groups(struct mu_jw *w, const struct mu_strings *ids, const char *action)
     }
 }
 
-static const char *hazard_name(enum mu_hazard_kind kind)
-{
-    switch (kind) {
-    case MU_HAZARD_ANONYMOUS_VOLUME:
-        return "anonymousVolume";
-    case MU_HAZARD_UNMOUNTED_VOLUME:
-        return "unmountedVolume";
-    case MU_HAZARD_SECOND_INSTANCE:
-        return "secondInstance";
-    case MU_HAZARD_SECOND_SERVICE:
-        break;
-    }
-    return "secondService";
-}
-
 void mrt_report_keep_hazards(struct mrt_plan *p,
                              const struct plug_viewer *v,
                              const struct mu_command_result *r)
@@ -296,7 +281,7 @@ void mrt_report_keep_hazards(struct mrt_plan *p,
     for (size_t i = 0; i < r->hazard_count; i++) {
         const struct mu_hazard *h = &r->hazards[i];
         mu_jw_object_begin(&w);
-        mu_jw_kv_string(&w, "kind", hazard_name(h->kind));
+        mu_jw_kv_string(&w, "kind", plug_hazard_of_kind(h->kind)->code);
         mu_jw_kv_string(&w, "app", h->app_id);
         mu_jw_kv_string(&w, "path", h->path);
         mu_jw_kv_string(&w, "message", mrt_hazard_text(v, h));

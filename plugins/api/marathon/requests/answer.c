@@ -7,6 +7,7 @@
 
 #include <muster/time.h>
 
+#include "apps/applying/guards.h"
 #include "kit/alloc.h"
 #include "kit/hops.h"
 #include "kit/json_members.h"
@@ -299,7 +300,7 @@ static void answer_invalid(struct mrt *m,
     /* The core finds some faults only when it plans the change, such as circular
      * dependencies. Clients get these faults in the same form as the problems that the
      * decoders find. */
-    struct mrt_problems p = {0};
+    struct mrt_problems p = {.code = plug_hazard_of_kind(r->refused_hazard)->code};
     const char *text = mrt_refusal_text(m, x, r);
     mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s", text);
     mrt_answer_problems(m, x, &p);

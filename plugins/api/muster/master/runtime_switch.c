@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "apps/app_engine.h"
 #include "apps/app_of_task.h"
 #include "apps/job_view.h"
+#include "apps/mounts/mounts.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
@@ -80,12 +82,49 @@ static void check_app(void *arg, const void *row)
     if (plug_has_unconfirmed_image(app)) {
         write_obstacle(c->w, app->id, "image", app->image);
     }
-    for (size_t i = 0; i < app->anonymous_volumes.count; i++) {
-        const struct mu_pair *volume = &app->anonymous_volumes.v[i];
-        if (strcmp(volume->value, "data") == 0) {
-            write_obstacle(c->w, app->id, "anonymous_volume", volume->key);
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
+    for (size_t i = 0; i < mounts.count; i++) {
+        if (mounts.v[i].kind == PLUG_MOUNT_ANONYMOUS && mounts.v[i].is_writable) {
+            write_obstacle(c->w, app->id, "anonymous_volume", mounts.v[i].target);
         }
     }
+}
+
+static bool borrows_from_host(const struct switch_check *c, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        if (plug_is_listed(&c->apps, plug_borrow_at(app, i).lender)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A stopped service has no task here, but needs the volumes that it shares. */
+static void note_borrower(void *arg, const void *row)
+{
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (borrows_from_host(arg, app)) {
+        note_app(arg, app->id);
+    }
+}
+
+static bool names_host(const struct switch_check *c, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->constraint_count; i++) {
+        const struct mu_constraint *one = &app->constraints[i];
+        if (one->op != MU_OP_UNLIKE && plug_same_text(one->value, c->hostname)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Between its runs, a job is on no host. It cannot follow if it is tied to this one, or
+ * if the last engine goes. */
+static bool needs_this_engine(const struct switch_check *c, const struct mu_app *task)
+{
+    return !c->has_other_engine || borrows_from_host(c, task) || names_host(c, task);
 }
 
 static void check_job(void *arg, const void *row)
@@ -93,7 +132,7 @@ static void check_job(void *arg, const void *row)
     struct switch_check *c = arg;
     const struct plug_job_row *job = row;
     MU_AUTO_BUF(setting, 4096);
-    if (!plug_app_is_docker(job->task)) {
+    if (!plug_app_is_docker(job->task) || !needs_this_engine(c, job->task)) {
         return;
     }
     if (plug_app_needs_engine(job->task, &setting)) {
@@ -118,15 +157,6 @@ static void note_engine(void *arg, const void *row)
     c->has_other_engine = c->has_other_engine || strcmp(h->hostname, c->hostname) != 0;
 }
 
-/* Between its runs, a job is on no host. It cannot follow if the last engine goes. */
-static int check_jobs(const struct mu_core *core, struct switch_check *c)
-{
-    int rc = core->query(core, PLUG_Q_ENGINE_HOSTS, NULL, note_engine, c);
-    return rc < 0 || c->has_other_engine
-               ? rc
-               : core->query(core, PLUG_Q_JOB, NULL, check_job, c);
-}
-
 void mst_on_runtime_switch(void *arg,
                            struct mu_http_exchange *x,
                            const struct mu_http_request *req)
@@ -147,10 +177,12 @@ void mst_on_runtime_switch(void *arg,
     plug_kv_array(&o.w, "obstacles");
     int rc = core->query(core, MU_Q_AGENT_TASKS, c.agent_id, check_task, &c);
     rc = rc < 0 ? rc : core->query(core, MU_Q_HOMES, NULL, check_home, &c);
+    rc = rc < 0 ? rc : core->query(core, MU_Q_APPS, NULL, note_borrower, &c);
     for (size_t i = 0; rc >= 0 && i < c.apps.count; i++) {
         rc = core->query(core, MU_Q_APPS, c.apps.v[i], check_app, &c);
     }
-    rc = rc < 0 ? rc : check_jobs(core, &c);
+    rc = rc < 0 ? rc : core->query(core, PLUG_Q_ENGINE_HOSTS, NULL, note_engine, &c);
+    rc = rc < 0 ? rc : core->query(core, PLUG_Q_JOB, NULL, check_job, &c);
     for (size_t i = 0; i < c.tasks.count; i++) {
         write_obstacle(&o.w, c.tasks.v[i].key, "setting", c.tasks.v[i].value);
     }

@@ -395,6 +395,11 @@ static int need_store(struct nat_images *s, struct mu_error *err)
     }
     int rc = nat_store_open(&s->store, s->n, s->dir, err);
     if (rc == 0 && s->is_recovered) {
+        /* The recovery could not tell a closed store which containers have survived. */
+        for (size_t i = 0; i < s->store.stock.use_count; i++) {
+            struct nat_stock_use *use = &s->store.stock.uses[i];
+            use->is_kept = nat_container_find(s->n, use->container.s) != NULL;
+        }
         nat_store_recovered(&s->store);
     }
     return rc;

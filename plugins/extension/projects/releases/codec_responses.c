@@ -1,6 +1,7 @@
 /* See codec_responses.h. */
 #include "releases/codec_responses.h"
 
+#include "apps/applying/guards.h"
 #include "codec_answers.h"
 #include "kit/codec_routes.h"
 
@@ -31,8 +32,10 @@ void rel_response_of_command(struct rel_response *out,
             prj_refusal_answer(PRJ_DEPLOYMENT_IN_THE_WAY, true, result->conflicts[0]));
     } else {
         const char *text = plug_view_text(reader, result->text, result->named);
-        rel_response_refuse(out, prj_status_of_code(result->status),
-                            text != NULL ? text : mu_strerror(result->status));
+        fill_response(
+            out, prj_status_of_code(result->status),
+            prj_coded_refusal(text != NULL ? text : mu_strerror(result->status),
+                              plug_hazard_of_kind(result->refused_hazard)->code));
     }
 }
 

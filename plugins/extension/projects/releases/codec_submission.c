@@ -406,14 +406,15 @@ static bool check_hazards(struct submission *s)
     size_t i;
     const json_t *hazard;
     json_array_foreach (json_object_get(s->app_plan, "hazards"), i, hazard) {
-        const char *guard = plug_hazard_shares_data(plug_text(hazard, "kind"))
-                                ? "shared-data"
-                                : "data-loss";
+        const char *code = plug_text(hazard, "kind"), *guard = plug_hazard_guard(code);
         if (json_is_true(json_object_get(hazard, "needsForce")) &&
             (s->request.allowed & plug_guard_parse(guard)) == 0 &&
             plan_changes(s->app_plan)) {
-            return refuse_release(s, 422, "%s Add allow=%s or force=true to go on.",
-                                  plug_text(hazard, "message"), guard);
+            mu_auto_free char *text =
+                mu_xasprintf("%s Add allow=%s or force=true to go on.",
+                             plug_text(hazard, "message"), guard);
+            set_refusal(s, 422, prj_coded_refusal(text, code));
+            return false;
         }
     }
     return true;

@@ -399,7 +399,8 @@ enum scheduler_effect_type {
 };
 struct scheduler_reply {
     int status;
-    uint32_t limit; /* enum mu_limit */
+    uint32_t limit;          /* enum mu_limit */
+    uint32_t refused_hazard; /* enum mu_hazard_kind, or 0 */
     char *text, *path;
     int64_t version_ms;
     struct mu_uuid deployment_id; /* empty: none */

@@ -3,14 +3,12 @@
 
 #include <string.h>
 
-#include "apps/app_engine.h"
 #include "base/alloc.h"
 #include "base/arena.h"
 #include "base/map.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "launch/matcher.h"
-#include "launch/runtime.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/rolling.h"
@@ -74,7 +72,6 @@ struct forecast_app {
     const char *refused_by; /* the id of that agent */
     uint16_t missed_port;
     bool lacks_secrets_dir, needs_engine;
-    bool leaves_native_host; /* see check_runtimes() */
 };
 
 struct forecast {
@@ -241,10 +238,8 @@ static void refuse_app(const struct forecast *f, struct forecast_app *a, char *m
     if (a->missed_port != 0) {
         (void)holdups_put_unoffered(f->s, a->refused_by, a->missed_port, "; ", &advice);
     }
-    f->misfit_kinds[a->index] = a->lacks_secrets_dir ? MU_MISFIT_SECRETS_DIR
-                                : a->needs_engine && a->leaves_native_host
-                                    ? MU_MISFIT_NEEDS_DOCKER
-                                    : MU_MISFIT_OTHER;
+    f->misfit_kinds[a->index] =
+        a->lacks_secrets_dir ? MU_MISFIT_SECRETS_DIR : MU_MISFIT_OTHER;
     f->misfits[a->index] = mu_xasprintf(
         "%s (%s%s).", misfit, f->hosts.count > 0 ? a->refusal : "no agent accepts tasks",
         mu_buf_str(&advice));
@@ -325,7 +320,7 @@ static void play_resident(struct forecast *f, struct forecast_app *a)
         struct forecast_host *h = end_one_old(a);
         a->closeness = -1;
         int reason = h != NULL && f->tries <= FORECAST_TRIES ? try_host(f, a, h) : -1;
-        if (reason >= MATCH_CPUS) {
+        if (reason >= MATCH_CPUS || (reason >= 0 && a->needs_engine)) {
             refuse_app(f, a, mu_xstrdup("An instance must stay with its volumes"));
         }
         return;
@@ -372,26 +367,6 @@ static void sort_task(struct forecast *f,
     mu_app_unref(one.def);
 }
 
-/* Find out whether an instance to replace is on a host that lacks the engine it needs. */
-static void check_runtimes(const struct forecast *f, struct forecast_app *a)
-{
-    if (!plug_app_is_docker(a->def) || !plug_app_needs_engine(a->def, NULL)) {
-        return;
-    }
-    for (size_t i = 0; i < a->old.count && !a->leaves_native_host; i++) {
-        const struct forecast_host *h = a->old.v[i].host;
-        if (h == NULL) {
-            continue;
-        }
-        struct match_result m = {0};
-        struct match_request in = hosts_request(f->s, a->def, &h->agent);
-        if (runtime_bars(&in, &m) && m.needs_engine) {
-            a->leaves_native_host = a->needs_engine = true;
-            memcpy(a->refusal, m.text, sizeof(a->refusal));
-        }
-    }
-}
-
 static void sort_tasks(struct forecast *f, struct forecast_app *a)
 {
     const struct sched_app *app = app_get(f->s, a->id);
@@ -416,11 +391,6 @@ static void sort_tasks(struct forecast *f, struct forecast_app *a)
     }
     if (a->def == NULL || f->tries > FORECAST_TRIES) {
         a->phase = PHASE_END_OLD;
-        return;
-    }
-    check_runtimes(f, a);
-    if (a->leaves_native_host && (a->def->disk_count > 0 || a->def->borrows.count > 0)) {
-        refuse_app(f, a, mu_xstrdup("An instance must stay with its volumes"));
     } else if (a->def->every_host) {
         a->phase = PHASE_EVERY_HOST;
     } else if (a->def->disk_count > 0) {

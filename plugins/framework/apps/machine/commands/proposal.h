@@ -37,7 +37,8 @@ struct queued_command {  /* a copy of the request */
 /* Why a command is refused. status is 0 if the command is accepted. */
 struct outcome {
     int status;
-    uint32_t limit; /* enum mu_limit */
+    uint32_t limit;  /* enum mu_limit */
+    uint32_t hazard; /* enum mu_hazard_kind, if a guard refuses */
     struct mu_error err;
     const char *long_text;       /* for the reply, instead of err.text; may be NULL */
     const char *path;            /* the invalid member of the request */

@@ -69,6 +69,7 @@ void reply_refused(struct scheduler *s, const struct queued_command *c, struct o
     }
     r->text = mu_xstrdup(o->long_text != NULL ? o->long_text : o->err.text);
     r->limit = o->limit;
+    r->refused_hazard = o->hazard;
     /* Only the reply to an invalid request names a member of the request. */
     r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;
     r->conflicts = o->conflicts;

@@ -7,18 +7,19 @@
 #include "apps/applying/guards.h"
 #include "base/alloc.h"
 #include "machine/guards/losses.h"
+#include "machine/guards/runtimes.h"
 #include "machine/guards/writers.h"
 
 static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct outcome *o)
 {
     /* A forced cancellation does not undo anything, so force is no way forward there. */
     bool may_force = p->command->type != MU_CMD_DEPLOYMENT_STOP;
-    bool shares = (plug_guards_hazards(PLUG_GUARD_SHARED_DATA) & h->kind) != 0;
     mu_auto_free char *advice = mu_xasprintf(
         " To go on anyway, use --allow-%s. --force (force=true) skips all guards.",
-        shares ? "shared-data" : "data-loss");
+        plug_hazard_of_kind(h->kind)->guard);
     p->refusal = mu_xasprintf("%s%s", h->text, may_force ? advice : "");
     o->long_text = p->refusal;
+    o->hazard = h->kind;
     o->app_id = h->app_id;
     o->path = h->kind == MU_HAZARD_SECOND_INSTANCE ? "/instances" : "/container";
     if (h->named.app_id != NULL) {
@@ -26,8 +27,7 @@ static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct o
         (void)snprintf(o->other.without, sizeof(o->other.without), "%s",
                        h->named.without);
     }
-    return mu_fail(&o->err, MU_E_INVALID, "The change would endanger the data of %.200s.",
-                   h->app_id);
+    return mu_fail(&o->err, MU_E_INVALID, "The change would endanger %.200s.", h->app_id);
 }
 
 int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *o)
@@ -41,6 +41,7 @@ int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *
     if (c->type != MU_CMD_DEPLOYMENT_STOP) {
         writers_find_instances(s, p);
         losses_find(s, p);
+        runtimes_find_stranded(s, p);
     }
     if (c->force && !c->keeps_guards) {
         return 0;
