@@ -29,7 +29,7 @@
  *        check_flags(), address_flag and traits of plugins; fields.h; sealing.h
  *   0.12 the "known good" mark of versions; releases that protect an app's data
  *   0.13 containerizers that run the type DOCKER without an engine; abilities() of
- *        containerizers
+ *        containerizers; compose.h; the hazard behind a refusal
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

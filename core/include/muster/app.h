@@ -369,8 +369,8 @@ struct mu_app {
      * mu_app_same_config() ignores all three. */
     struct mu_strings manual_settings;
     bool knows_owners, sets_owners;
-    /* Since 0.13. What a Compose file says about this app or job. The type is not a part
-     * of the ABI. A change restarts no instance. */
+    /* Since 0.13. What a Compose file says about this app or job (compose.h), as an owned
+     * reference, or NULL. mu_app_same_config() ignores it. */
     const struct mu_compose *compose;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
