@@ -558,7 +558,10 @@ static void ask_registry(struct nat_pull *p)
     put(&a, "--no-tags");
     put(&a, "--format={{.Digest}}");
     put(&a, "--authfile=auth.json");
-    put(&a, p->name.is_plain ? "--tls-verify=false" : "--tls-verify=true");
+    /* Otherwise skopeo verifies, unless the host's registries.conf says `insecure`. */
+    if (p->name.is_plain) {
+        put(&a, "--tls-verify=false");
+    }
     put(&a, image);
     run(p, &a, on_asked);
     free(image);
@@ -598,7 +601,9 @@ static void copy(struct nat_pull *p)
     }
     if (p->folder == NULL) {
         put(&a, "--src-authfile=auth.json");
-        put(&a, p->name.is_plain ? "--src-tls-verify=false" : "--src-tls-verify=true");
+        if (p->name.is_plain) {
+            put(&a, "--src-tls-verify=false");
+        }
     }
     put(&a, image);
     put(&a, "oci:layout:latest");
