@@ -30,18 +30,18 @@ def observe(vm, runtime):
     """Returns {(task, place, row): answer}."""
     found = {}
     flags = "--docker_registry=/srv/images" if runtime == "native" else ""
-    vm.run(f"systemd-run --unit={runtime} muster local --containerizers={runtime} --work_dir=/var/lib/{runtime} {flags}")
+    vm.run(f"systemd-run --unit=local-{runtime} muster local --containerizers={runtime} --work_dir=/var/lib/local-{runtime} {flags}")
     wait(lambda: "active" in vm.attempt("muster node list")[1], "the agent registers", SECONDS, every=3)
     for name, (given, rows) in TASKS.items():
         rows = script(with_answers(rows))
         app = {"id": name, "cpus": 0.1, "mem": 64, "env": {"ROWS": rows}, "container": {"type": "DOCKER", "docker": {"image": "plain", "parameters": given}}}
         vm.run("cat >app.json; muster app create app.json", json.dumps(app))
         wait(lambda: "ready" in vm.run(f"muster logs {name}"), f"{name} has answered", SECONDS, every=3)
-        said = {"command": vm.run(f"cat $(ls -t $(find /var/lib/{runtime} -name stdout) | head -1)"),
+        said = {"command": vm.run(f"cat $(ls -t $(find /var/lib/local-{runtime} -name stdout) | head -1)"),
                 "exec": vm.run(f'rows=$(cat); muster task exec {name} probe exec "$rows" </dev/null', rows)}
         found |= {(name, place, row): answer for place, text in said.items() for row, answer in rows_of(text).items()}
         vm.run(f"muster app delete --force {name}")
-    vm.run(f"systemctl stop {runtime}")
+    vm.run(f"systemctl stop local-{runtime}")
     return found
 
 
