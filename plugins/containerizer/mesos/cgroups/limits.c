@@ -235,8 +235,12 @@ void nat_limits_make_docker(const struct nat_layout *layout,
                             const struct dkr_limits *limits,
                             struct mu_pairs *out_settings)
 {
-    put_docker_cpu(layout, id, limits, out_settings);
-    put_docker_memory(layout, id, limits, out_settings);
+    if (layout->has_cpu) {
+        put_docker_cpu(layout, id, limits, out_settings);
+    }
+    if (layout->has_memory) {
+        put_docker_memory(layout, id, limits, out_settings);
+    }
     if (limits->pids.value > 0) {
         /* Without that controller, the write fails, and so does the launch. */
         put_number(out_settings, layout->is_v2 ? layout->unified : layout->pids, id,

@@ -69,9 +69,9 @@ static const char *find_obstacle(const struct nat_instance *n)
     if (!has_mount_calls() || !can_filter_calls()) {
         return "Linux 5.12 or newer with seccomp, and the permission to mount";
     }
-    if (!n->layout.has_cpu || !n->layout.has_memory ||
-        !can_restrict_devices(&n->layout)) {
-        return "cgroups that limit CPU, memory and devices";
+    /* Docker also runs without the controllers for CPU and memory, with a warning. */
+    if (!can_restrict_devices(&n->layout)) {
+        return "cgroups that restrict devices";
     }
     return nat_spawn_can_seal() ? NULL : "the sysctl vm.memfd_noexec below 2";
 }
