@@ -36,7 +36,7 @@ def observe(vm, runtime):
         rows = script(with_answers(rows))
         app = {"id": name, "cpus": 0.1, "mem": 64, "env": {"ROWS": rows}, "container": {"type": "DOCKER", "docker": {"image": "plain", "parameters": given}}}
         vm.run("cat >app.json; muster app create app.json", json.dumps(app))
-        wait(lambda: "ready" in vm.run(f"muster logs {name}"), f"{name} has answered", SECONDS, every=3)
+        wait(lambda: "ready" in vm.run(f"muster app logs {name}"), f"{name} has answered", SECONDS, every=3)
         said = {"command": vm.run(f"cat $(ls -t $(find /var/lib/local-{runtime} -name stdout) | head -1)"),
                 "exec": vm.run(f'rows=$(cat); muster task exec {name} probe exec "$rows" </dev/null', rows)}
         found |= {(name, place, row): answer for place, text in said.items() for row, answer in rows_of(text).items()}
