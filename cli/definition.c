@@ -48,6 +48,7 @@ static const char *const members[] = {
     "rerun",
     "anonymousVolumes",
     "keptDefaults",
+    "compose",
     "dependsOn",
     "whenUnhealthy",
     "quickFailover",

@@ -58,6 +58,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
         {"port", 0, "OLD=NEW", CLI_TEXT,
          "For a Compose file: publish port OLD as port NEW. Later deploys keep this "
          "mapping, until you undo it with --port=OLD=OLD. Can be repeated."},
+    [CLI_KEEP_MOUNT_DATA] = {"keep-mount-data", 0, NULL, CLI_NOTHING,
+                             "For a Compose file: give a relative path the data of the "
+                             "path that it replaces at the same target."},
     [CLI_DROP_DEFAULTS] =
         {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
          "For a Compose file: replace the defaults that its services have kept from "

@@ -36,8 +36,16 @@ bool cli_screen_write(struct cli_screen *s, const char *data, size_t len);
  * terminals. */
 void cli_screen_status(struct cli_screen *s, const char *text);
 
+/* What the running command does with the definitions that it reads. */
+enum cli_mode {
+    CLI_MODE_READ,    /* it only looks at them */
+    CLI_MODE_COMPARE, /* it shows what a deploy would change, so guards only warn */
+    CLI_MODE_DEPLOY,
+};
+
 struct cli_session {
     const struct cli_command *command;
+    enum cli_mode mode;
     struct cli_arguments args;
     struct cli_client *client;
     const char *url_source; /* "--url" or "MUSTER_URL"; NULL: the default address */

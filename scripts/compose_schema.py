@@ -50,7 +50,7 @@ def section(kind: str, keys: Node) -> Node:
 
 def text() -> str:
     fields = {**DEFINITIONS["$defs"]["job"]["properties"], **DEFINITIONS["$defs"]["app"]["properties"]}
-    service = {**EXTENSION["service"], **{key: value for key, value in fields.items() if key not in ("id", "$schema")}}
+    service = {**EXTENSION["service"], **{key: value for key, value in fields.items() if key not in ("id", "compose", "$schema")}}
     schema = {"$schema": "http://json-schema.org/draft-07/schema#", "$comment": "scripts/generate-from-api writes this file.", "title": "x-muster in a Compose file",
               "definitions": {"deferred": {"type": ["null", "string"], "pattern": "\\$"}},
               "properties": {"services": section("service", service), "volumes": section("volume", EXTENSION["volume"])}}

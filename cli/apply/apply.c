@@ -157,10 +157,12 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
 {
     struct cli_applying a = {.s = s, .method = &cli_submission};
     int status;
+    s->mode = CLI_MODE_DEPLOY;
     cli_turn_init(&a.turn, s);
     while ((status = attempt_change(&a)) == CLI_START_OVER) {
         cli_planning_forget(&a);
     }
+    s->mode = CLI_MODE_READ;
     *out = (struct cli_applied){
         .one_off = json_incref(a.sources.stack.one_off),
         .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),

@@ -197,7 +197,7 @@ void cli_corrected_print(struct cli_session *s,
         mu_auto_free char *names = cli_joined(ids);
         cli_say(s, "Correction of %s: %s", names, text);
     }
-    if (strcmp(s->command->name, "diff") == 0 || cli_has(&s->args, CLI_DROP_DEFAULTS)) {
+    if (s->mode == CLI_MODE_COMPARE || cli_has(&s->args, CLI_DROP_DEFAULTS)) {
         print_kept_defaults(s, diff, job_diff);
     }
 }

@@ -40,8 +40,8 @@ int cli_counted_ports_check(struct cli_session *s, const json_t *group)
 {
     size_t i;
     const json_t *app;
-    bool warns = cli_skips_guard(&s->args, GUARD_AUTOSCALE) ||
-                 strcmp(s->command->name, "diff") == 0;
+    bool warns =
+        cli_skips_guard(&s->args, GUARD_AUTOSCALE) || s->mode == CLI_MODE_COMPARE;
     bool is_refused = false;
     json_array_foreach (json_object_get(group, "apps"), i, app) {
         const json_t *target =

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "cli/connection/api.h"
 #include "cli/definition.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/jobs/requests.h"
@@ -20,8 +21,7 @@ static bool is_active_compose_cron(struct cli_session *s, const char *job_id)
     const json_t *definition = json_object_get(job, "definition");
     const json_t *schedule = json_array_get(json_object_get(definition, "schedules"), 0);
     return json_is_true(json_object_get(schedule, "enabled")) &&
-           cli_is(json_object_get(definition, "labels"), "MUSTER_PORT_VARIABLES",
-                  "false");
+           cli_is_service(definition);
 }
 
 static const char *orphan_flag(const struct cli_session *s)

@@ -85,6 +85,7 @@ static int show_plan_as_diff(struct cli_applying *a)
 int cli_diff(struct cli_session *s)
 {
     struct cli_applying a = {.s = s, .method = &cli_submission, .is_diff = true};
+    s->mode = CLI_MODE_COMPARE;
     int status = cli_planning_run(&a);
     if (status == CLI_DONE) {
         status = show_plan_as_diff(&a);

@@ -208,8 +208,7 @@ int cli_gateways_check(struct cli_session *s, const json_t *group)
 {
     size_t i;
     const json_t *app;
-    bool warns =
-        cli_skips_guard(&s->args, GUARD_PORTS) || strcmp(s->command->name, "diff") == 0;
+    bool warns = cli_skips_guard(&s->args, GUARD_PORTS) || s->mode == CLI_MODE_COMPARE;
     struct gateway_look l = {.only_warns = warns};
     bool can = true;
     int status = CLI_DONE;

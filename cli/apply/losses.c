@@ -13,7 +13,6 @@
 #include "cli/guards.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
-#include "cli/volumes/scaling.h"
 #include "os/beyond_posix.h"
 
 /* A second container holds the volume, so the files are those after a clean stop. */
@@ -110,6 +109,19 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
         cli_hint(s, "If the services can share their files, add --allow-shared-data.");
         return CLI_FAILED;
     }
+    if (cli_is(hazard, "kind", "splitData")) {
+        cli_error(s,
+                  "Nothing is changed, because the replicas would have different data.");
+        cli_hint(s, "To go on anyway, add --allow-data-loss.");
+        return CLI_FAILED;
+    }
+    if (cli_is(hazard, "kind", "replacedBindMount")) {
+        cli_error(s,
+                  "Nothing is changed, because a service would start without its data.");
+        cli_hint(s, "To give the new path the data of the old one, add "
+                    "--keep-mount-data. To start empty, add --allow-data-loss.");
+        return CLI_FAILED;
+    }
     if (cli_is(hazard, "kind", "needsDocker")) {
         cli_error(s,
                   "Nothing is changed, because %s would stop until its host has Docker.",
@@ -125,43 +137,10 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     return CLI_FAILED;
 }
 
-/* Returns whether the release gives a service a second replica without its data. */
-static bool warn_of_split_data(struct cli_session *s,
-                               const struct cli_stack *stack,
-                               const json_t *diff)
-{
-    bool splits = false;
-    const char *id;
-    const json_t *path;
-    json_object_foreach (stack->split_paths, id, path) {
-        const json_t *row = cli_find(json_object_get(diff, "apps"), "id", id);
-        const json_t *change =
-            cli_find(json_object_get(row, "changes"), "member", "instances");
-        if (change != NULL && cli_number(change, "before") <= 1) {
-            cli_hint(s,
-                     "Warning: A second replica of %s would get half of the clients, but "
-                     "an empty volume at %s.",
-                     id, json_string_value(path));
-            splits = true;
-        }
-    }
-    return splits;
-}
-
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff)
 {
-    bool may_stop = strcmp(s->command->name, "apply") == 0;
-    if (warn_of_split_data(s, stack, diff) && may_stop &&
-        !cli_skips_guard(&s->args, GUARD_DATA_LOSS)) {
-        cli_error(s,
-                  "Nothing is changed, because the replicas would have different data.");
-        cli_hint(s, "If that is intended, set 'shared: false' for the path under "
-                    "'x-muster.mounts', or add --allow-data-loss.");
-        return CLI_FAILED;
-    }
-    cli_scaling_warn_diff(s, diff);
     warn_of_empty_volumes(s, stack);
     json_auto_t *hazards = json_array();
     /* An older leader lacks the field. */
@@ -187,5 +166,7 @@ int cli_losses_check(struct cli_session *s,
     }
     /* The leader would refuse too, but only after secrets, files and jobs have changed.
      */
-    return obstacle != NULL && may_stop ? refuse_release(s, stack, obstacle) : CLI_DONE;
+    return obstacle != NULL && s->mode == CLI_MODE_DEPLOY
+               ? refuse_release(s, stack, obstacle)
+               : CLI_DONE;
 }

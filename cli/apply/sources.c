@@ -442,7 +442,7 @@ static int refuse_no_source(struct cli_session *s)
     for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
         if (access(names[i], F_OK) == 0) {
             cli_hint(s, "Did you mean 'muster compose up %s', or 'muster %s -f %s'?",
-                     strcmp(verb, "diff") == 0 ? "--dry-run" : "-d", verb, names[i]);
+                     s->mode == CLI_MODE_COMPARE ? "--dry-run" : "-d", verb, names[i]);
             break;
         }
     }

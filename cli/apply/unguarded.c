@@ -5,9 +5,10 @@
 
 #include "apps/mounts/parameters.h"
 #include "base/alloc.h"
+#include "cli/compose/description.h"
 #include "cli/compose/facts.h"
-#include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -129,9 +130,7 @@ find_unmounted(const struct unguarded_search *u, const json_t *old, const json_t
     size_t i;
     const json_t *mount;
     const char *id = cli_text(old, "id");
-    bool leaves_form =
-        json_object_get(json_object_get(old, "labels"), CMP_LABEL_PRIVATE) != NULL &&
-        !u->stack->is_private;
+    bool leaves_form = cli_has_private_form(old) && !u->stack->is_private;
     json_array_foreach (json_object_get(json_object_get(old, "container"), "volumes"), i,
                         mount) {
         const char *path = cli_text(mount, "containerPath"),
@@ -245,6 +244,25 @@ find_rival(const struct unguarded_search *u, const json_t *old, const json_t *ta
     }
 }
 
+static void find_split_data(const struct unguarded_search *u)
+{
+    const char *id;
+    const json_t *path;
+    json_object_foreach (u->stack->split_paths, id, path) {
+        const json_t *row = cli_find(json_object_get(u->diff, "apps"), "id", id);
+        const json_t *change =
+            cli_find(json_object_get(row, "changes"), "member", "instances");
+        if (change != NULL && cli_number(change, "before") <= 1) {
+            add_hazard(
+                u, "splitData", id, json_string_value(path), true,
+                json_sprintf("A second replica of %s would get half of the clients, but "
+                             "an empty volume at %s. If that is intended, set 'shared: "
+                             "false' for the path under 'x-muster.mounts'.",
+                             id, json_string_value(path)));
+        }
+    }
+}
+
 int cli_unguarded_find(struct cli_session *s,
                        const struct cli_stack *stack,
                        const json_t *diff,
@@ -255,8 +273,16 @@ int cli_unguarded_find(struct cli_session *s,
     size_t i;
     const json_t *old, *stored_apps = stack->cluster.apps;
     json_auto_t *taken = taken_data(stack, stored_apps);
+    bool has_descriptions = cmp_description_is_stored(&stack->cluster);
+    if (!has_descriptions) {
+        find_split_data(&u);
+    }
     json_array_foreach (stored_apps, i, old) {
-        find_rival(&u, old, taken);
+        if (!has_descriptions) {
+            find_rival(&u, old, taken);
+        } else if (cli_is_described(old)) {
+            continue;
+        }
         const json_t *now =
             cli_find(json_object_get(stack->group, "apps"), "id", cli_text(old, "id"));
         if (!u.has_guards && cli_integer(now, "instances") > 0) {

@@ -1,8 +1,10 @@
-/* Finds the hazards of a Compose release that its leader cannot find:
+/* Finds the hazards of a Compose release that the leader cannot find without
+ * descriptions.
  *
- * - all of them, if the leader is older than 0.5.0;
- * - an image's volumes that `anonymousVolumes` lacks, and those of a pruned service;
- * - a mount that the file takes from a service which this release leaves out. */
+ * While a master is older than 0.6.0, these are split data, and a mount that the file
+ * takes from an unselected service. Before 0.5.0, the leader finds none at all. And a
+ * service that an older CLI has deployed may have anonymous volumes that only its image
+ * names. */
 #ifndef MU_CLI_APPLY_UNGUARDED_H
 #define MU_CLI_APPLY_UNGUARDED_H
 

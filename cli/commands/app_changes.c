@@ -25,7 +25,6 @@
 #include "cli/images/pulls.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
-#include "cli/volumes/scaling.h"
 
 /* `muster app set` tries again if another client changes the app at the same time. TRIES
  * limits the attempts, because a program may change the app constantly. NAMES_MAX is the
@@ -243,7 +242,6 @@ static int create_pod(struct cli_session *s, const json_t *json)
     mu_auto_free char *id = cli_app_id(cli_text(json, "id"));
     bool replaces = cli_has(&s->args, CLI_REPLACE) && cli_text(json, "id")[0] != '\0';
     struct cli_reply r;
-    cli_scaling_warn(s, id, json);
     mu_auto_free char *query = query_of(s);
     int status =
         send_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "", query, json, &r);
@@ -281,7 +279,6 @@ static int create_one(struct cli_session *s, const json_t *json)
             ? mu_xasprintf("/v2/apps%s?partialUpdate=false&%s&" CLI_WHOLE, encoded, query)
             : mu_xasprintf("/v2/apps?%s", query);
     struct cli_reply r;
-    cli_scaling_warn(s, id, wrapped[0] != '\0' ? json_object_get(json, "app") : json);
     int status = cli_ask(s, replaces ? "PUT" : "POST", path, json, &r);
     if (status != CLI_DONE) {
         cli_reply_release(&r);
@@ -424,9 +421,6 @@ int cli_app_set(struct cli_session *s)
         put_base_version(change, version);
         json_decref(current);
         cli_reply_release(&r);
-        if (status == 0 && tries == 0) {
-            cli_scaling_warn(s, id, change);
-        }
         int asked = status < 0 ? CLI_DONE : cli_ask(s, "PUT", path, change, &r);
         json_decref(change);
         if (status < 0) {
@@ -454,7 +448,6 @@ int cli_app_scale(struct cli_session *s)
     }
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     json_t *body = json_pack("{s:I}", "instances", (json_int_t)instances);
-    cli_scaling_warn(s, id, body);
     /* PATCH refuses unknown apps, while PUT would try to create one. */
     int status = change_app(s, "PATCH", id, "", body, CLI_APP_RUNS);
     json_decref(body);
@@ -470,7 +463,6 @@ int cli_apps_scale(struct cli_session *s, json_t *counts)
     json_object_foreach (counts, id, count) {
         mu_strings_add(&ids, id);
         json_t *change = json_pack("{s:s, s:O}", "id", id, "instances", count);
-        cli_scaling_warn(s, id, change);
         (void)json_array_append_new(changes, change);
     }
     mu_auto_free char *query = cli_guards_marathon_query(&s->args);

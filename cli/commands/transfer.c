@@ -24,7 +24,6 @@
 #include "cli/move/move.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
-#include "cli/volumes/scaling.h"
 
 /* Older masters leave out each part that an `embed` does not name. */
 #define ALL_DEFINITIONS                                                                  \
@@ -748,8 +747,6 @@ static int import_plan(struct cli_session *s, struct plan *p, const struct sourc
     if (!s->wants_json) {
         say_plan(s, p, from->cluster != NULL);
     }
-    cli_scaling_warn_all(s, p->replace);
-    cli_scaling_warn_all(s, p->changed_pods);
     bool has_work =
         json_array_size(p->create) + json_array_size(p->replace) > 0 ||
         json_array_size(p->new_pods) + json_array_size(p->changed_pods) > 0 ||

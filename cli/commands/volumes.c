@@ -5,12 +5,11 @@
 #include <unistd.h>
 
 #include "apps/app_of_task.h"
-#include "apps/applying/owners.h"
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -161,7 +160,8 @@ static void warn_of_unmatched(struct cli_session *s,
 {
     const char *owner, *path = cli_text(row, "path");
     const json_t *volumes;
-    if (!cli_selection_has_row(selection, row) || plug_is_pin_name(path)) {
+    if (!cli_selection_has_row(selection, row) ||
+        cli_volume_row_kind(row) == MU_COMPOSE_PIN) {
         return;
     }
     cli_hint(s,
@@ -346,9 +346,8 @@ static char *start_command_of(struct cli_session *s, const char *id)
         return mu_xasprintf("muster app scale %s 1", id);
     }
     mu_auto_free char *project = mu_xstrndup(id + 1, (size_t)(slash - id - 1));
-    const json_t *labels = json_object_get(json_object_get(app, "definition"), "labels");
     /* Of a removed service, only the volumes are left. */
-    if (json_object_get(labels, PLUG_LABEL_HOLDER) != NULL) {
+    if (cli_is_volume_owner(json_object_get(app, "definition"))) {
         return mu_xasprintf("muster compose -p %s up -d", project);
     }
     return mu_xasprintf("muster compose -p %s start %s", project, slash + 1);

@@ -21,6 +21,7 @@ struct cmp_port {
     unsigned written;   /* the file's number, if --port has changed `published` */
     bool is_loopback;   /* only the gateways' loopback has it */
     bool is_on_host;    /* the file asks for a port of the task's own host */
+    bool is_guessed;    /* neither the file nor the image declares it */
 };
 
 struct cmp_app {
@@ -61,7 +62,7 @@ struct cmp_apps {
     size_t count;
     bool is_private; /* the project's form */
     bool reads_secrets;
-    bool renames_volumes, is_brief;
+    bool renames_volumes, keeps_mount_data, is_brief;
     const char *folder;                /* the project's */
     const struct cmp_node *inactive;   /* see struct cmp_project */
     const struct cmp_cluster *cluster; /* that of `out` */

@@ -9,6 +9,7 @@
 #include "cli/compose/names/volume_keys.h"
 #include "cli/compose/places.h"
 #include "cli/compose/stores.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 
 static json_t *persistent_of(const json_t *app, const char *name)
@@ -51,7 +52,7 @@ static void translate_dump_path(struct cmp_run *r,
     if (given[0] == '\0') {
         return;
     }
-    if (json_object_get(json_object_get(app, "labels"), CMP_LABEL_HOLDER) != NULL) {
+    if (cli_is_volume_owner(app)) {
         cmp_error(r, at,
                   "This volume is shared, so no service runs the command of its backup. "
                   "Use the method 'freeze' or 'stop'.");
@@ -131,8 +132,8 @@ static bool has_data_of_its_own(const json_t *app)
     json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
                         volume) {
         const json_t *persistent = json_object_get(volume, "persistent");
-        bool is_pin = cli_integer(persistent, "size") == PLUG_PIN_MB &&
-                      plug_is_pin_name(cli_text(volume, "containerPath"));
+        bool is_pin =
+            cli_volume_kind(app, cli_text(volume, "containerPath")) == MU_COMPOSE_PIN;
         has |= persistent != NULL && !is_pin;
     }
     return has;
@@ -166,8 +167,7 @@ static bool cover_loan(struct cmp_apps *all,
     const struct cmp_node *at = cmp_get(a->service, "x-muster.backup");
     json_t *owner = cli_find(apps, "id", store->owner);
     json_auto_t *wanted = backup_for_holder(a->json);
-    bool is_holder =
-        json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
+    bool is_holder = cli_is_volume_owner(owner);
     if (is_holder && json_object_get(owner, "backup") == NULL) {
         note_backup_place(all, owner, at);
         cmp_json_set(owner, "backup", json_incref(wanted));
@@ -252,8 +252,8 @@ spread_service_backup(struct cmp_apps *all, const struct cmp_app *a, json_t *app
     bool saves_any = false;
     for (const struct cmp_store *store = all->stores; store != NULL;
          store = store->next) {
-        bool has_data =
-            !store->is_pin && !json_is_true(json_object_get(store->folder, "readOnly"));
+        bool has_data = store->kind != MU_COMPOSE_PIN &&
+                        !json_is_true(json_object_get(store->folder, "readOnly"));
         if (has_data && store->users[a - all->v] && strcmp(store->owner, a->id) != 0) {
             saves_any |= cover_loan(all, a, store, apps);
         }

@@ -12,6 +12,7 @@
 #include "cli/compose/reading/project.h"
 #include "cli/compose/stores.h"
 #include "cli/connection/addresses.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -70,8 +71,7 @@ static void ask_about_form(struct cmp_choice *c, const char *path, struct cli_re
 /* The group may also have apps that are not from Compose. */
 static bool is_of_project(const struct cmp_apps *all, const json_t *definition)
 {
-    bool is =
-        cli_is(json_object_get(definition, "labels"), "MUSTER_PORT_VARIABLES", "false");
+    bool is = cli_is_service(definition);
     for (size_t i = 0; i < all->count; i++) {
         is = is || cli_is(definition, "id", all->v[i].id);
     }
@@ -82,9 +82,8 @@ static bool is_of_project(const struct cmp_apps *all, const json_t *definition)
 static enum stored_form
 form_of(const struct cmp_apps *all, const json_t *definition, const json_t *task)
 {
-    const json_t *labels = json_object_get(definition, "labels");
     const json_t *network = json_array_get(json_object_get(task, "networks"), 0);
-    return json_object_get(labels, CMP_LABEL_PRIVATE) != NULL ? STORED_PRIVATE
+    return cli_has_private_form(definition) ? STORED_PRIVATE
            : is_of_project(all, definition) &&
                    cmp_begins(cli_text(network, "mode"), "container")
                ? STORED_BRIDGE
@@ -362,8 +361,7 @@ void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster 
     json_t *app, *own = json_array();
     size_t i;
     json_array_foreach (apps, i, app) {
-        if (is_of_project(all, app) ||
-            json_object_get(json_object_get(app, "labels"), CMP_LABEL_HOLDER) != NULL) {
+        if (is_of_project(all, app) || cli_is_volume_owner(app)) {
             (void)json_array_append(own, app);
         }
     }
@@ -424,7 +422,7 @@ static void check_move(struct cmp_choice *c, const char *group, enum stored_form
         return;
     }
     /* An instance with a volume stops first, and might not come back. */
-    bool is_risky = stored == STORED_BRIDGE && strcmp(s->command->name, "apply") == 0 &&
+    bool is_risky = stored == STORED_BRIDGE && s->mode == CLI_MODE_DEPLOY &&
                     !cli_skips_guard(&s->args, GUARD_NETWORK);
     if (!is_absent && !is_risky) {
         cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", group, why);

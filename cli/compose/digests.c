@@ -65,8 +65,8 @@ static const char *current_digest(const struct digest_choice *d, const struct cm
 static int pull_by_policy(const struct digest_choice *d)
 {
     struct cli_pulls p = {0};
-    bool is_diff = strcmp(d->s->command->name, "diff") == 0;
-    if (!is_diff && strcmp(d->s->command->name, "apply") != 0) {
+    bool is_diff = d->s->mode == CLI_MODE_COMPARE;
+    if (!is_diff && d->s->mode != CLI_MODE_DEPLOY) {
         return CLI_DONE;
     }
     for (size_t i = 0; i < d->all->count; i++) {

@@ -136,7 +136,7 @@ is_stored_image(const struct cmp_apps *all, const struct cmp_app *a, const char 
 
 static bool may_stop(const struct cli_session *s, enum cli_option guard)
 {
-    return strcmp(s->command->name, "apply") == 0 && !cli_skips_guard(&s->args, guard);
+    return s->mode == CLI_MODE_DEPLOY && !cli_skips_guard(&s->args, guard);
 }
 
 /* An engine pulls an image that has only one platform, even if it cannot run it. One that
@@ -301,8 +301,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
                 .app = mu_arena_printf(&all->r->arena, "%s/%s", all->group, a->name),
                 .image = mu_arena_strdup(&all->r->arena, image),
                 .is_optional = !all->is_private,
-                .never_pulls =
-                    !all->is_private && strcmp(c->s->command->name, "apply") != 0};
+                .never_pulls = !all->is_private && c->s->mode != CLI_MODE_DEPLOY};
         }
         of_app[i] = q;
     }

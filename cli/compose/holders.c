@@ -11,6 +11,7 @@
 #include "cli/compose/names/volume_keys.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
 
@@ -181,7 +182,8 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
     for (size_t i = 0; i < all->count; i++) {
         has_one_off |= store->users[i] && all->v[i].original != NULL;
     }
-    if (store->is_pin && !is_holder(keeper) && !(has_one_off && keeper != NULL)) {
+    if (store->kind == MU_COMPOSE_PIN && !is_holder(keeper) &&
+        !(has_one_off && keeper != NULL)) {
         /* A pin has no data, so it may change its app. Only a holder can be sent to the
          * host of a service that runs without a home. */
         bool can_own =
@@ -342,7 +344,7 @@ static void settle_set(struct cmp_apps *all, struct tied_set *set)
             if (set->holder == NULL && is_holder(stored_app(all, store->owner))) {
                 set->holder = store->owner;
             }
-        } else if (store->is_pin) {
+        } else if (store->kind == MU_COMPOSE_PIN) {
             meet_pin(all, set, store);
         }
     }
@@ -618,8 +620,7 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     (void)json_object_set(app, "cpus", json_object_get(stored, "cpus"));
     (void)json_object_set(app, "mem", json_object_get(stored, "mem"));
     cmp_json_set(app, "portDefinitions", json_array());
-    bool retires_now =
-        json_object_get(json_object_get(stored, "labels"), CMP_LABEL_HOLDER) == NULL;
+    bool retires_now = !cli_is_volume_owner(stored);
     /* The default is the host's network, which only an admin may use. If a CLI before
      * 0.5.0 has stored that, the leader corrects it with the app's next change. */
     if (retires_now ||

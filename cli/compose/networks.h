@@ -6,7 +6,7 @@
 #ifndef MU_CLI_COMPOSE_NETWORKS_H
 #define MU_CLI_COMPOSE_NETWORKS_H
 
-#include "apps/mounts/labels.h"
+#include "apps/compose/conventions.h"
 #include "cli/compose/apps.h"
 
 /* The apps and jobs of the private form have this label. It stores the form. */

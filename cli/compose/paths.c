@@ -16,6 +16,7 @@
 #include "cli/compose/copies.h"
 #include "cli/compose/defaults/defaults.h"
 #include "cli/compose/holders.h"
+#include "cli/compose/names/moved_paths.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -58,6 +59,7 @@ struct path_plan {
     struct cmp_apps *all;
     struct cmp_run *r;
     MU_VEC(struct local_path) paths;
+    struct cmp_moved_paths moved;
     json_t *stored; /* key -> kind */
     json_t *texts;  /* the keys whose stored kind is BOTH_TEXT */
     /* key -> whether the files there that git ignores are sent. The first has only what
@@ -101,7 +103,7 @@ static void read_stored_kinds(struct path_plan *p)
 /* The key is the same in every checkout, and from every current folder. */
 static const char *key_of(const struct path_plan *p, const struct cmp_node *entry)
 {
-    const char *source = cmp_text(entry, "source", ""), *up = "";
+    const char *source = cmp_text(entry, "source", "");
     if (!cmp_is(entry, "type", "bind") || source[0] == '/' || source[0] == '\0') {
         return NULL;
     }
@@ -110,19 +112,41 @@ static const char *key_of(const struct path_plan *p, const struct cmp_node *entr
     if (source[0] == '~' && cmp_lies_in(path, home)) {
         return mu_arena_printf(&p->r->arena, "~%s", path + strlen(home));
     }
-    char *base = mu_arena_strdup(&p->r->arena, cmp_absolute(p->r, p->all->folder));
-    base[strcmp(base, "/") == 0 ? 0 : strlen(base)] = '\0';
-    while (!cmp_lies_in(path, base)) {
-        *strrchr(base, '/') = '\0';
-        up = mu_arena_printf(&p->r->arena, "/..%s", up);
-    }
-    return mu_arena_printf(&p->r->arena, "%s%s", up[0] != '\0' ? up + 1 : ".",
-                           path + strlen(base));
+    return cmp_path_key(p->r, cmp_absolute(p->r, p->all->folder), path);
 }
 
 static const char *volume_name(const struct path_plan *p, const char *key, bool is_file)
 {
-    return cmp_store_name(p->r, is_file ? "file" : "dir", key);
+    return cmp_moved_paths_volume(&p->moved, p->r, key, is_file);
+}
+
+/* A path that takes over a volume keeps the kinds of the paths in it. */
+static void follow_moves(struct path_plan *p)
+{
+    for (struct cmp_app *a = p->all->v; a < p->all->v + p->all->count; a++) {
+        CMP_EACH(entry, cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes"))
+        {
+            const char *key = cmp_is_full(p->r) ? NULL : key_of(p, entry);
+            if (key != NULL) {
+                cmp_put_text(p->r, entry, "path_key", key);
+            }
+        }
+    }
+    cmp_moved_paths_find(p->all, &p->moved);
+    json_auto_t *kinds = json_copy(p->stored), *texts = json_copy(p->texts);
+    CMP_EACH(move, p->moved.former)
+    {
+        const char *key;
+        json_t *kind;
+        json_object_foreach (kinds, key, kind) {
+            if (cmp_lies_in(key, move->text)) {
+                const char *moved = mu_arena_printf(&p->r->arena, "%s%s", move->key,
+                                                    key + strlen(move->text));
+                cmp_json_set(p->stored, moved, json_incref(kind));
+                cmp_json_set(p->texts, moved, json_incref(json_object_get(texts, key)));
+            }
+        }
+    }
 }
 
 static struct local_path *find_path(const struct path_plan *p, const char *key)
@@ -1042,7 +1066,12 @@ static bool needs_frame(const struct local_path *path)
 
 static void write_store(struct path_plan *p, struct local_path *path)
 {
+    static const uint32_t described[] = {[PATH_OPEN] = MU_COMPOSE_BOTH,
+                                         [PATH_FILES] = MU_COMPOSE_FILES,
+                                         [PATH_BOTH] = MU_COMPOSE_BOTH,
+                                         [PATH_DATA] = MU_COMPOSE_DATA};
     struct cmp_store *store = store_of(p, path);
+    store->kind = described[path->root->kind];
     cmp_put_text(p->r, store->labels, path_label(p, CMP_LABEL_PATH, path),
                  kind_text(p, path));
     if (path != path->root || (path->kind == PATH_DATA && !needs_frame(path)) ||
@@ -1287,6 +1316,7 @@ void cmp_paths_plan(struct cmp_apps *all)
                           .sends = json_object(),
                           .loads = mu_xcalloc(all->count + 1, sizeof(*p.loads))};
     read_stored_kinds(&p);
+    follow_moves(&p);
     for (size_t i = 0; i < all->count; i++) {
         collect_paths(&p, &all->v[i]);
         p.loads[i] = declared_load(&p, &all->v[i]);

@@ -82,6 +82,7 @@ static void add_app_port(struct cmp_app *a, struct cmp_port port)
                     port.is_loopback && (old->published == 0 || old->is_loopback);
             }
             old->published = port.published != 0 ? port.published : old->published;
+            old->is_guessed &= port.is_guessed;
             old->is_http |= port.is_http;
             old->is_on_host |= port.is_on_host;
             return;
@@ -219,7 +220,7 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
     const struct known_image *known = known_image_of(a);
     a->is_database = known != NULL && known->is_database;
     for (size_t i = 0; known != NULL && known->ports[i] != 0; i++) {
-        add_app_port(a, (struct cmp_port){.number = known->ports[i]});
+        add_app_port(a, (struct cmp_port){.number = known->ports[i], .is_guessed = true});
     }
 }
 
@@ -346,7 +347,7 @@ static void note_mention(struct mention_search *m,
                          struct cmp_app *other,
                          unsigned port)
 {
-    add_app_port(other, (struct cmp_port){.number = port});
+    add_app_port(other, (struct cmp_port){.number = port, .is_guessed = true});
     if (other == m->caller) {
         m->has_found_itself = true;
         return;
@@ -453,6 +454,7 @@ static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
         json_object_get(json_object_get(app, "container"), "portMappings"), i, v) {
         add_app_port(
             a, (struct cmp_port){.number = (unsigned)cli_integer(v, "containerPort"),
+                                 .is_guessed = true,
                                  .is_udp = cli_is(v, "protocol", "udp")});
     }
 }

@@ -82,7 +82,8 @@ struct cli_stack {
     struct cli_scans *scans; /* owned; see cli/volumes/scan.h */
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
-    /* A service's id -> the path of existing data that further replicas would not get. */
+    /* A service's id -> the path of existing data that further replicas would not get.
+     * Only for cli/apply/unguarded.h. */
     json_t *split_paths;
     json_t *fresh_volumes; /* Docker Compose's name of a new volume -> Muster's name */
 

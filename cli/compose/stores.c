@@ -5,7 +5,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/hash.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -178,7 +177,7 @@ double cmp_store_usual_mb(const struct cmp_apps *all,
                           const struct cmp_store *store,
                           double stored_mb)
 {
-    if (store->is_pin) {
+    if (store->kind == MU_COMPOSE_PIN) {
         return PLUG_PIN_MB;
     }
     /* Another size would restart the owner. */

@@ -7,7 +7,9 @@
 #ifndef MU_CLI_COMPOSE_STORES_H
 #define MU_CLI_COMPOSE_STORES_H
 
-#include "apps/mounts/labels.h"
+#include <muster/compose.h>
+
+#include "apps/compose/conventions.h"
 #include "cli/compose/apps.h"
 
 /* The start of a label whose value is the kind of a relative path, a blank and the path.
@@ -22,7 +24,7 @@ struct cmp_store {
     const struct cmp_node *settings; /* members of `persistent`; may be NULL */
     struct cmp_node *labels;         /* for the app that has the volume */
     bool users[CMP_SERVICES_MAX];    /* by the index of the app */
-    bool is_pin;                     /* has no data, and keeps its users on their host */
+    uint32_t kind;                   /* enum mu_compose_mount_kind */
     bool needs_holder;
     double former_mb;                    /* the size that 0.4.0 guesses */
     const struct cmp_node *separated_at; /* a wish with `shared: false`, or NULL */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/compose/conventions.h"
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/anonymous.h"
@@ -11,6 +12,7 @@
 #include "cli/compose/connections.h"
 #include "cli/compose/defaults/defaults.h"
 #include "cli/compose/deploy.h"
+#include "cli/compose/description.h"
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/settings.h"
 #include "cli/compose/engine/sharing.h"
@@ -163,7 +165,7 @@ static void write_command(struct cmp_run *r, struct cmp_app *a)
     write_pairs(r, a, "environment", "env");
     write_pairs(r, a, "deploy.labels", "labels");
     /* Compose sets neither HOST nor PORT, and many programs would listen there. */
-    cmp_json_set(json_object_get(a->json, "labels"), "MUSTER_PORT_VARIABLES",
+    cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_PORT_VARIABLES,
                  json_string("false"));
     warn_of_template(r, cmp_get(a->service, "hostname"));
 }
@@ -240,10 +242,12 @@ static void finish_app(struct cmp_apps *all, size_t index)
 
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
     if (own != NULL &&
-        (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL)) {
-        cmp_error(all->r, own,
-                  "'x-muster' must be a map with fields of %s, without 'id'.",
-                  a->is_job ? "a job" : "an app");
+        (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL ||
+         cmp_member(own, "compose") != NULL)) {
+        cmp_error(
+            all->r, own,
+            "'x-muster' must be a map with fields of %s, without 'id' and 'compose'.",
+            a->is_job ? "a job" : "an app");
     } else if (own != NULL) {
         cmp_places_note_merge(all, a->id, a->json, own);
         a->json = cmp_json_merge(a->json, own);
@@ -332,14 +336,17 @@ static void translate_services(struct cmp_apps *all,
         cmp_json_set(out->places, a->id, json_string_nocheck(place));
         cmp_places_note(all, a, out->places);
         cmp_json_add(out->group, a->is_job ? "jobs" : "apps", a->json);
-        MU_VEC_RELEASE(&a->ports);
     }
     cmp_holders_write(all, out->group);
     if (!cmp_has_failed(all->r)) {
+        cmp_description_write(all, out->group);
         cmp_backups_write(all, out->group);
         cmp_preview_write(all, out->group);
         cmp_provenance_collect(all, &out->provenance);
         cmp_part_cut(all, &request->wishes, out->group, out->inactive);
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        MU_VEC_RELEASE(&all->v[i].ports);
     }
 }
 
@@ -426,6 +433,7 @@ void cmp_translate(const struct cmp_world *world,
     struct cmp_apps all = {.r = &r,
                            .reads_secrets = reads_secrets,
                            .renames_volumes = request->renames_volumes,
+                           .keeps_mount_data = request->keeps_mount_data,
                            .is_brief = request->is_brief,
                            .drops_defaults = request->drops_defaults,
                            .cluster = &stack->cluster,

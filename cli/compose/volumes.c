@@ -4,9 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "apps/applying/writers.h"
 #include "apps/backups/pins.h"
-#include "apps/compose_service.h"
+#include "apps/compose/conventions.h"
 #include "base/alloc.h"
 #include "cli/compose/carried.h"
 #include "cli/compose/copies.h"
@@ -68,7 +67,7 @@ static bool is_unnamed(const struct cmp_node *entry)
 const char *
 cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *path)
 {
-    return cmp_store_name(r, PLUG_ANONYMOUS_VOLUME,
+    return cmp_store_name(r, PLUG_NAME_OF_ANONYMOUS,
                           mu_arena_printf(&r->arena, "%s:%s", service,
                                           path[0] == '/' ? cmp_absolute(r, path) : path));
 }
@@ -333,7 +332,9 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
                                              : "",
                          target));
     }
-    return cmp_store_get(all, name, target, entry);
+    struct cmp_store *store = cmp_store_get(all, name, target, entry);
+    store->kind = MU_COMPOSE_ANONYMOUS;
+    return store;
 }
 
 /* Returns NULL for the volumes that Docker keeps. mounts.c reports undeclared ones. */
@@ -405,11 +406,11 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
         return;
     }
     struct cmp_store *store =
-        cmp_store_get(all, cmp_store_name(all->r, "host", path), path, entry);
-    if (store->is_pin) {
+        cmp_store_get(all, cmp_store_name(all->r, PLUG_NAME_OF_PIN, path), path, entry);
+    if (store->kind == MU_COMPOSE_PIN) {
         return;
     }
-    store->is_pin = true;
+    store->kind = MU_COMPOSE_PIN;
     for (size_t i = 0; i < all->count; i++) {
         CMP_EACH(other, cmp_get(all->v[i].service, "volumes"))
         {

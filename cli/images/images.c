@@ -118,7 +118,7 @@ static int check_platform(struct cli_session *s,
         return CLI_DONE;
     }
     if (is_chosen || cli_skips_guard(&s->args, GUARD_PLATFORM) ||
-        strcmp(s->command->name, "diff") == 0) {
+        s->mode == CLI_MODE_COMPARE) {
         cli_hint(s, "Warning: %s", text);
         return CLI_DONE;
     }

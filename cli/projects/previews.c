@@ -121,7 +121,7 @@ static int adopt_preview(struct cli_session *s,
                          struct cmp_preview *out)
 {
     bool is_run = s->wishes != NULL && s->wishes->one_off != NULL;
-    if (strcmp(s->command->name, "apply") == 0 && !is_run) {
+    if (s->mode == CLI_MODE_DEPLOY && !is_run) {
         mu_auto_free char *expiry = cli_preview_expiry(stored);
         cli_error(s, "%s is a preview that expires at %s. Add --expires to update it.",
                   id + 1, expiry);

@@ -80,17 +80,6 @@ int verb_translate(struct verb *v,
     return status;
 }
 
-int verb_apply(struct verb *v, struct cli_applied *out)
-{
-    /* Its guards know the command by this name. */
-    static const struct cli_command apply = {.name = "apply"};
-    const struct cli_command *own = v->s->command;
-    v->s->command = &apply;
-    int status = cli_apply_and_tell(v->s, out);
-    v->s->command = own;
-    return status;
-}
-
 static int take_project_name(struct verb *v, const char *name)
 {
     char *rest = mu_arena_strdup(&v->texts.arena, name + (name[0] == '/'));

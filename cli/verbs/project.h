@@ -64,7 +64,5 @@ int verb_translate(struct verb *v,
                    struct cli_images *images,
                    bool shows_warnings,
                    struct cli_stack *out);
-/* The caller releases `out` in any case. */
-int verb_apply(struct verb *v, struct cli_applied *out);
 
 #endif

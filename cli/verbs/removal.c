@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "apps/applying/bind_volumes.h"
-#include "apps/applying/owners.h"
+#include "apps/compose/conventions.h"
 #include "base/alloc.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/volumes.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -157,7 +157,8 @@ static int remove_with_old_leader(struct verb *v,
     const json_t *row;
     json_array_foreach (json_object_get(project, "volumes"), i, row) {
         const char *name = cli_text(row, "path");
-        is_whole &= plug_is_listed(volumes, name) && !plug_is_bind_volume(name);
+        is_whole &= plug_is_listed(volumes, name) &&
+                    !plug_compose_is_bind(cli_volume_row_kind(row));
     }
     if (!is_whole) {
         cli_error(v->s,

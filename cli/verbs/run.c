@@ -289,7 +289,7 @@ int verb_run(struct verb *v)
     v->wishes.one_off = copy;
     v->wishes.edit = add_one_off;
     v->wishes.arg = v;
-    status = status != CLI_DONE ? status : verb_apply(v, &applied);
+    status = status != CLI_DONE ? status : cli_apply_and_tell(v->s, &applied);
     status = status != CLI_DONE ? status : run_awaited_jobs(v, applied.awaited_jobs);
     status = status != CLI_DONE ? status : run_one_off(v, &applied, key);
     cli_applied_release(&applied);

@@ -1,11 +1,10 @@
 /* See summary.h. */
 #include "cli/verbs/summary.h"
 
-#include "apps/applying/bind_volumes.h"
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/apply/apply.h"
 #include "cli/connection/addresses.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 #include "cli/logs/writers.h"
 #include "cli/verbs/instances.h"
@@ -130,9 +129,10 @@ static void add_data_places(struct up_summary *u, const json_t *app, bool is_new
     json_array_foreach (u->volumes, i, row) {
         const char *path = cli_text(row, "path"), *name = cli_text(row, "name");
         if (cli_volume_is_of_instance(row) && uses_volume_row(app, row) &&
-            !plug_is_pin_name(path)) {
+            cli_volume_row_kind(row) != MU_COMPOSE_PIN) {
             (void)json_object_set_new(places, name[0] != '\0' ? name : path, json_true());
-            u->has_new_relative_path |= is_new && plug_is_bind_volume(path);
+            u->has_new_relative_path |=
+                is_new && plug_compose_is_bind(cli_volume_row_kind(row));
         }
     }
     const json_t *container =

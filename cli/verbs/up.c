@@ -129,15 +129,10 @@ static int look_while_attached(void *arg)
 
 int verb_diff(struct verb *v)
 {
-    static const struct cli_command diff = {.name = "diff"};
-    const struct cli_command *own = v->s->command;
     v->wishes.edit = edit_for_up;
     v->wishes.arg = v;
-    v->s->command = &diff;
     v->s->out = v->out;
-    int status = cli_diff(v->s);
-    v->s->command = own;
-    return status;
+    return cli_diff(v->s);
 }
 
 static bool is_cron_service(const struct verb *v, const char *name)
@@ -183,7 +178,7 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
     s->skips_watch = !verb_has(v, VERB_WAIT);
     s->is_brief = !verb_has(v, VERB_VERBOSE);
     s->has_more_steps = true;
-    status = status != CLI_DONE ? status : verb_apply(v, &applied);
+    status = status != CLI_DONE ? status : cli_apply_and_tell(v->s, &applied);
     status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
     status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
     if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {

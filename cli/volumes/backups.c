@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -88,7 +88,7 @@ void cli_backups_annotate(struct cli_session *s, json_t *volumes)
         /* The method `command` saves only the volume that has the dump. */
         const char *dump = cli_text(one, "path");
         bool is_saved = one != NULL && !cli_is(row, "state", "dropped") &&
-                        !plug_is_pin_name(cli_text(row, "path")) &&
+                        cli_volume_row_kind(row) != MU_COMPOSE_PIN &&
                         (dump[0] == '\0' || cli_is_below(dump, cli_text(row, "path")));
         (void)json_object_set(row, "backup", is_saved ? one : json_null());
     }

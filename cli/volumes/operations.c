@@ -4,11 +4,11 @@
 #include <errno.h>
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/views.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -456,7 +456,7 @@ static json_t *next_move(const json_t *volumes, const json_t *apps, const char *
         /* Only a person may decide to leave a path of the host behind. */
         is_pinned |= cli_volume_is_of_instance(row) && cli_is(row, "node", node) &&
                      json_object_get(tied, cli_text(row, "app")) != NULL &&
-                     plug_is_pin_name(cli_text(row, "path"));
+                     cli_volume_row_kind(row) == MU_COMPOSE_PIN;
         if (shares && cli_volume_is_of_instance(row) && !cli_is(row, "node", node) &&
             json_object_get(tied, cli_text(row, "app")) != NULL &&
             (ahead == NULL || cli_is(ahead, "state", "idle"))) {

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -74,7 +74,7 @@ static int check_movable(const struct order_plan *p, const json_t *row)
                   project, owner);
         return CLI_CONFLICT;
     }
-    if (plug_is_pin_name(cli_text(row, "path")) && !p->is_forced) {
+    if (cli_volume_row_kind(row) == MU_COMPOSE_PIN && !p->is_forced) {
         cli_error(
             p->s,
             "'%s' stands for a path of the host, which no move copies. Once the new "
@@ -205,12 +205,14 @@ static int narrow_to_backup(const struct order_plan *p, const char *wanted)
     return CLI_DONE;
 }
 
-static bool has_only_pins(json_t *volumes)
+static bool has_only_pins(const struct cli_selection *selection, const char *owner)
 {
+    const json_t *app = cli_find(selection->apps, "id", owner);
+    json_t *volumes = json_object_get(selection->owners, owner);
     const char *name;
     const json_t *unused;
     json_object_foreach (volumes, name, unused) {
-        if (!plug_is_pin_name(name)) {
+        if (cli_volume_kind(app, name) != MU_COMPOSE_PIN) {
             return false;
         }
     }
@@ -253,7 +255,7 @@ static void hint_shared_volumes(const struct order_plan *p)
     json_t *volumes;
     json_object_foreach (p->selection->owners, owner, volumes) {
         const json_t *app = cli_find(p->selection->apps, "id", owner);
-        if (strcmp(owner, p->selection->id) != 0 && !has_only_pins(volumes) &&
+        if (strcmp(owner, p->selection->id) != 0 && !has_only_pins(p->selection, owner) &&
             json_is_object(json_object_get(app, "backup"))) {
             cli_hint(p->s,
                      "The shared volumes are left out. To restore all volumes of their "
@@ -272,14 +274,14 @@ static int plan_with_backups(const struct order_plan *p)
     bool restores = cli_is(p->model, "kind", "restore");
     /* Other services may write to the volumes that this one borrows. */
     if (restores && is_own_app_selected(selection) &&
-        !has_only_pins(json_object_get(selection->owners, selection->id))) {
+        !has_only_pins(selection, selection->id)) {
         hint_shared_volumes(p);
         return CLI_DONE;
     }
     const char *owner, *wanted = cli_text(p->model, "backup");
     json_t *volumes;
     json_object_foreach (selection->owners, owner, volumes) {
-        if (!has_only_pins(volumes) && takes_part(p, owner)) {
+        if (!has_only_pins(selection, owner) && takes_part(p, owner)) {
             add_order(p, owner);
         }
     }

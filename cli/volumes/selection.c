@@ -3,11 +3,10 @@
 
 #include <string.h>
 
-#include "apps/applying/owners.h"
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -58,8 +57,7 @@ static void select_volumes_of(struct cli_selection *selection, const json_t *app
 {
     size_t i;
     const json_t *entry;
-    if (cli_is(app, "id", selection->id) &&
-        cli_is(json_object_get(app, "labels"), "MUSTER_PORT_VARIABLES", "false")) {
+    if (cli_is(app, "id", selection->id) && cli_is_service(app)) {
         selection->is_service = true;
         json_array_foreach (json_object_get(app, "borrows"), i, entry) {
             select_volume(selection, cli_text(entry, "app"), cli_text(entry, "volume"));
@@ -114,21 +112,19 @@ bool cli_selection_has_row(const struct cli_selection *selection, const json_t *
 
 bool cli_selection_is_guest_of(const struct cli_selection *selection, const char *owner)
 {
-    const json_t *labels =
-        json_object_get(cli_find(selection->apps, "id", owner), "labels");
     return selection->name == NULL && !cli_is_below(owner, selection->id) &&
-           json_object_get(labels, PLUG_LABEL_HOLDER) == NULL;
+           !cli_is_volume_owner(cli_find(selection->apps, "id", owner));
 }
 
 const char *cli_selection_other_volume(const struct cli_selection *selection,
                                        const char *owner)
 {
     size_t i;
-    const json_t *entry;
-    json_array_foreach (volume_entries(cli_find(selection->apps, "id", owner)), i,
-                        entry) {
+    const json_t *entry, *app = cli_find(selection->apps, "id", owner);
+    json_array_foreach (volume_entries(app), i, entry) {
         const char *volume = cli_text(entry, "containerPath");
-        if (json_object_get(entry, "persistent") != NULL && !plug_is_pin_name(volume) &&
+        if (json_object_get(entry, "persistent") != NULL &&
+            cli_volume_kind(app, volume) != MU_COMPOSE_PIN &&
             json_object_get(json_object_get(selection->owners, owner), volume) == NULL) {
             return name_in_file(selection, owner, volume);
         }

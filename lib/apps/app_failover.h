@@ -8,6 +8,7 @@
 
 #include <muster/app.h>
 
+#include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 
 /* May the scheduler choose the host at each launch? */
@@ -40,7 +41,7 @@ static inline const char *plug_quick_obstacle(const struct mu_app *app)
 }
 
 /* Is this a Compose service that stops first because two instances do not fit on one
- * host? Each service has the label. See must_stop_first in cli/compose. */
+ * host? See must_stop_first in cli/compose. */
 static inline bool plug_stops_for_room(const struct mu_app *app)
 {
     bool yes = app->network_mode == MU_APP_NET_HOST;
@@ -51,7 +52,7 @@ static inline bool plug_stops_for_room(const struct mu_app *app)
         yes = yes || app->constraints[i].op == MU_OP_MAX_PER;
     }
     return yes && app->container_type == MU_CONTAINER_DOCKER &&
-           mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES") != NULL;
+           plug_is_compose_service(app);
 }
 
 /* These are the two ways in which Marathon's users say "never two". */

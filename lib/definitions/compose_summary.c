@@ -1,7 +1,6 @@
 /* See compose_summary.h. */
 #include "definitions/compose_summary.h"
 
-#include "apps/applying/owners.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "definitions/json/members.h"
@@ -103,8 +102,7 @@ void mrt_compose_summary_write(struct mu_jw *w, const struct mu_app *app)
         {"Files", list_files},
         {"Depends on", list_dependencies},
     };
-    if (!plug_is_compose_service(app) &&
-        mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) == NULL) {
+    if (!plug_is_of_compose(app)) {
         return;
     }
     plug_kv_object(w, "compose_summary");

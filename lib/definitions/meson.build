@@ -39,6 +39,7 @@ definitions_sources = files(
     'own/codec_anonymous.c',
     'own/codec_backup.c',
     'own/codec_basic_auth.c',
+    'own/codec_compose.c',
     'own/codec_ends.c',
     'own/codec_every_host.c',
     'own/codec_expose.c',

@@ -1,6 +1,7 @@
 domain_sources = files(
     'app/app.c',
     'app/app_write.c',
+    'app/compose.c',
     'app/exposed.c',
     'app/fields.c',
     'app/pod.c',

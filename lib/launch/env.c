@@ -12,6 +12,7 @@
 #include <muster/network.h>
 #include <muster/time.h>
 
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/decimal.h"
 #include "domain/texts.h"
@@ -170,8 +171,7 @@ static void add_place_variables(const struct task_place *place, struct mu_pairs 
 {
     /* Many programs listen on $HOST and $PORT if they are set. In a bridge network, that
      * is not where the container's port leads. */
-    if (!texts_equal(mu_pairs_get(&place->app->labels, "MUSTER_PORT_VARIABLES"),
-                     "false")) {
+    if (!plug_omits_port_variables(place->app)) {
         mu_pairs_add(out, "HOST", place->host);
         add_port_variables(place, out);
     }

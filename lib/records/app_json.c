@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/compose/codec_write.h"
 #include "base/alloc.h"
 #include "codec/volume_json.h"
 #include "domain/app/app.h"
@@ -349,6 +350,47 @@ static void owners_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     mu_strings_decode(r, o, "manual_settings", &a->manual_settings);
 }
 
+static void
+compose_mount_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_compose *c)
+{
+    struct mu_compose_mount *m = mu_compose_add_mount(c, &(struct mu_compose_mount){0});
+    const char *target = mu_jr_string(r, o, "target");
+    m->target = mu_xstrdup(target != NULL ? target : "");
+    m->source = mu_jr_strdup(r, o, "source");
+    m->volume = mu_jr_strdup(r, o, "volume");
+    m->kind =
+        plug_compose_word_value(plug_compose_kind_words(), mu_jr_string(r, o, "kind"));
+    m->sharing = plug_compose_word_value(plug_compose_sharing_words(),
+                                         mu_jr_string(r, o, "sharing"));
+    mu_strings_decode(r, o, "writers", &m->writers);
+}
+
+static void compose_decode(struct mu_jr *r, const struct mu_jv *app, struct mu_app *a)
+{
+    const struct mu_jv *o = mu_jr_object(r, app, "compose");
+    if (o == NULL) {
+        return;
+    }
+    struct mu_compose *c = mu_compose_create();
+    c->project = mu_jr_strdup(r, o, "project");
+    c->service = mu_jr_strdup(r, o, "service");
+    c->directory = mu_jr_strdup(r, o, "directory");
+    c->only_owns_volumes = mu_jr_bool(r, o, "onlyVolumes");
+    c->is_private = mu_jr_bool(r, o, "private");
+    c->is_derived = mu_jr_bool(r, o, "derived");
+    mu_jv_foreach(item, mu_jr_objects(r, o, "ports"))
+    {
+        mu_compose_add_port(
+            c, (struct mu_compose_port){(uint16_t)mu_jr_uint(r, item, "port", UINT16_MAX),
+                                        mu_jr_bool(r, item, "udp")});
+    }
+    mu_jv_foreach(item, mu_jr_objects(r, o, "mounts"))
+    {
+        compose_mount_decode(r, item, c);
+    }
+    mu_app_set_compose(a, c);
+}
+
 static void starts_encode(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_opt_uint(w, "when_unhealthy", a->when_unhealthy);
@@ -603,6 +645,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "never_twice", a->never_twice);
     mu_jw_opt_text(w, "backup", a->backup_json);
     owners_encode(w, a);
+    plug_compose_write(w, a->compose);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
@@ -685,6 +728,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->never_twice = mu_jr_bool(r, o, "never_twice");
     a->backup_json = mu_jr_strdup(r, o, "backup");
     owners_decode(r, o, a);
+    compose_decode(r, o, a);
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     mu_pairs_decode(r, o, "image_digests", &a->image_digests);

@@ -59,13 +59,15 @@ void plug_hide_commands(struct mu_app *app)
 
 bool plug_sees_app_commands(const struct plug_viewer *v, const struct mu_app *app)
 {
-    return !plug_is_compose_service(app) || plug_sees_variables(v, app->id);
+    /* A description must not open what the label hides, as it does in the app's tasks. */
+    bool hides = plug_is_compose_service(app) || plug_omits_port_variables(app);
+    return !hides || plug_sees_variables(v, app->id);
 }
 
 bool plug_sees_task_commands(const struct plug_viewer *v, const struct mu_task_info *t)
 {
     /* A run that is like a service may have its command, or that of its backup. */
-    if (!plug_has_compose_label(&t->labels) && plug_like_of_task(t) == NULL) {
+    if (!plug_is_task_of_service(t) && plug_like_of_task(t) == NULL) {
         return true;
     }
     struct plug_app_id app;

@@ -15,6 +15,8 @@ from differential_kit import HOST, build, call
 SERVICE = {"image": "busybox", "pull_policy": "never", "command": "sleep 1000", "stop_grace_period": "0s", "restart": "always", "x-muster": {"release": {"watchSeconds": 0}}}
 RELEASED = os.environ.get("MUSTER_TEST_OLD_BINARY")
 TOKENS = {}
+CODES = {"destroys": "anonymousVolume", "A second instance": "secondInstance", "muster app scale": "secondService", "an empty volume": "splitData",
+         "no longer gets": "unmountedVolume", "the new, empty directory": "replacedBindMount"}
 USERS = ["deployer", *cluster.if_long("admin")]
 
 
@@ -57,10 +59,12 @@ class Project:
         return {app["id"]: (app["version"], [task["id"] for task in app["tasks"]]) for app in apps}
 
     def refuses(self, words, ways, flag=r"allow[-=](data-loss|shared-data)"):
+        code = CODES[next(start for start in CODES if words.startswith(start))]
         before = self.state()
         for way, body in ways:
             works, said = self.attempt(way, body)
             check(not works and words in said and re.search(flag, said), f"the {self.who}'s `{way}` is refused, and names the way forward", body, said)
+            check(not way.split()[0].isupper() or f"'code': '{code}" in said, f"`{way}` gets the code {code}", said)
             check(self.state() == before, f"`{way}` changes nothing", before, self.state())
 
     def definition(self, service, **changes):
@@ -171,14 +175,40 @@ def a_second_replica_does_not_split_the_data():
         p.up()
         p.refuses("an empty volume at /data", [*changes_of_instances(p, "db", 2), ("compose -p @ up -d --scale db=2", None),
                                                ("compose -p @ scale db=2 --allow-shared-data", None)])
+        p.refuses("an empty volume at /data", [("POST /muster/apply", {"definitions": [p.definition("db", instances=2)]}),
+                                               ("POST /muster/apply", {"definitions": [p.definition("db", instances=2, compose=None)]})])
         p.refuses("an empty volume at /files", [("compose -p @ scale files=2", None)])
         write(scale=2)
         p.refuses("an empty volume at /data", [("compose -p @ up -d", None)])
         p.do("compose -p @ up -d --no-deps cache")
-        write(scale=2, **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": {"shared": False}}}})
-        for way in "up -d", "scale cache=2", "scale files=2 --allow-data-loss", "scale files=1", "scale files=2":
+        write(**{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": {"shared": False}}}})
+        for way in "up -d", "scale db=2", "scale cache=2", "scale files=2 --allow-data-loss", "scale files=1", "scale files=2":
             p.do(f"compose -p @ {way}")
         check([len(tasks) for _, tasks in p.state().values()] == [2, 2, 2], "the replicas that the user has asked for run", p.state())
+
+
+def a_relative_path_keeps_its_data():
+    with Project("moved", "deployer") as p:
+        call("git", "init", "-q", str(p.dir))
+        (p.dir / "deploy").mkdir()
+
+        def up(file, *mounts):
+            p.write({"db": {"volumes": mounts}})
+            (p.dir / "compose.yaml").rename(p.dir / file)
+            return f"apply -f {file} --name=@ --new-origin"
+        p.do(up("compose.yaml", "./data:/data"))
+        p.shell("db", "touch /data/order")
+        moved = up("deploy/compose.yaml", "../data:/data", "./data:/other")
+        for _ in "moves", "stays":
+            p.do(moved)
+            p.shell("db", "test -e /data/order -a ! -e /other/order")
+        renamed = up("deploy/compose.yaml", "../storage:/data")
+        p.refuses("the new, empty directory ../storage", [(renamed, None)], flag="--keep-mount-data.*--allow-data-loss")
+        for flags in "--keep-mount-data", "":
+            p.do(f"{renamed} {flags}")
+            p.shell("db", "test -e /data/order")
+        p.do(up("deploy/compose.yaml", "../fresh:/data") + " --allow-data-loss")
+        p.shell("db", "test ! -e /data/order")
 
 
 def the_bridge_form_does_not_drop_a_volume():
@@ -205,12 +235,12 @@ if __name__ == "__main__":
     call("sh", "-ec", f"ip link add lan0 type bridge; ip addr add {HOST}/24 dev lan0; ip link set lan0 up")
     with files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret", key="5a" * 32) as f, signed_in("ops", "ops-secret"):
         with Cluster(two_processes=True, agent_flags=["--services", "--gateway", f"--credential=file://{f['agent']}"],
-                     flags=[f"--credentials={f['users']}", f"--secrets_key={f['key']}", *people_kit.CLOSED]) as C:
+                     flags=["--zk_max_versions=3", f"--credentials={f['users']}", f"--secrets_key={f['key']}", *people_kit.CLOSED]) as C:
             people_kit.wait_loaded(C.api)
             wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
-                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data,
+                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings, a_released_client_keeps_its_temporary_volumes))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

@@ -231,7 +231,7 @@ def pods_belong_to_a_project_and_its_neighbours_do_not():
         act(c, "rollback")
         act(c, "down")
         has([(p["environment"]["V"], p["scaling"]["instances"]) for p in c.get("/v2/pods")], [("1", 0), ("1", 1)], "only its own pod goes back and stops")
-        c.accepted("POST", "/v2/apps", app("/shop/inner/db", labels={"MUSTER_PORT_VARIABLES": "false"}))  # as from a Compose file
+        c.accepted("POST", "/v2/apps", app("/shop/inner/db", compose={"service": "db"}))
         settle(c)
         for action in "down", "rollback":
             check("/shop/inner" in act(c, action, want=409)["message"], "the inner project is named")

@@ -211,8 +211,11 @@ app.check.http: endpoint path scheme portIndex port
 app.check.tcp: endpoint portIndex port
 app.check.exec: command
 app.upgradeStrategy: minimumHealthCapacity maximumOverCapacity
-app: dependsOn whenUnhealthy maxRestarts rerun anonymousVolumes keptDefaults
-job.run: keptDefaults
+app: dependsOn whenUnhealthy maxRestarts rerun anonymousVolumes keptDefaults compose
+job.run: keptDefaults compose
+app.compose: project service directory onlyVolumes private derived ports mounts
+app.compose.ports: port udp
+app.compose.mounts: target kind source volume sharing writers
 app.dependsOn: app condition job required restart
 app.unreachableStrategy: inactiveAfterSeconds expungeAfterSeconds
 app.ipAddress: labels groups discovery

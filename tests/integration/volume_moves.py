@@ -225,7 +225,7 @@ def a_volume_leaves_a_full_disk():
 
 def service(name, own, *shared):
     """Like the translation of a Compose service, which writes the file `row` into each empty volume."""
-    return {"id": f"/shop/{name}", "cpus": 0.1, "mem": 32, "labels": {"MUSTER_PORT_VARIABLES": "false"}, **owner(*own),
+    return {"id": f"/shop/{name}", "cpus": 0.1, "mem": 32, "compose": {"service": name}, **owner(*own),
             "cmd": "".join(f"test -e {each}/row || echo saved >{each}/row; " for each in (*own, *shared)) + "exec sleep 1000",
             "borrows": [{"containerPath": each, "app": "/shop/volumes", "volume": each} for each in shared]}
 

@@ -33,13 +33,14 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/services/traffic/role_check.h", "lib/apps/engine_network.h", "lib/apps/port_check.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
-                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/applying/image_wishes.h", "lib/apps/applying/owners.h", "lib/apps/applying/bind_volumes.h",
+                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/applying/image_wishes.h", "lib/apps/applying/owners.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/apps/active_runs.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
                      "lib/apps/applying/manual.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
                      "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h", "lib/rights/identities.h",
-                     "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/writers.h", "lib/apps/applying/project_keys.h",
+                     "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",
+                     "lib/apps/compose/codec_write.h", "lib/apps/compose/derive.h", "lib/apps/compose/volumes.h",
                      "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/runtimes.h",
                      "lib/views/plugin_view.h", "lib/apps/app_engine.h", "lib/views/free_space.h", "lib/views/host_memory.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
@@ -78,6 +79,7 @@ ARROWS = {
     "lib/peers": "kit",
     "lib/containers": "kit apps",
     "lib/apps": "kit containers services/traffic",
+    "lib/apps/compose": "muster-kit apps",
     "lib/apps/mounts": "muster-kit apps containers",
     "lib/services/traffic": "kit apps containers",
     "lib/rights": "kit apps containers services/traffic views",
@@ -247,8 +249,18 @@ TEXT_RULES = [
     ("disabled-code", re.compile(r"^\s*#\s*if\s+0\b"), "disabled code"),
     ("pragma-once", re.compile(r"^\s*#\s*pragma\s+once"), "use an include guard"),
 ]
-# Docker's `mount` parameter and the labels of relative paths have one writer and one decoder.
-MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)|MUSTER_COMPOSE_PATH_|\b(PLUG|CMP)_LABEL_PATH\b')
+# A Compose service has a description. Its older labels and the names of its volumes have one reader, and the writers in the CLI.
+CONVENTION = re.compile(r'"MUSTER_PORT_VARIABLES|"MUSTER_COMPOSE_(PRIVATE|HOLDER|WRITERS|PROJECT|PATH_|VOLUME_)|"(host|at|dir|file)-"|'
+                        r'\b(PLUG|CMP)_LABEL_(PORT_VARIABLES|PRIVATE|HOLDER|WRITERS|PROJECT|PATH|VOLUME)\b|'
+                        r'\b(PLUG_NAME_OF_\w+|PLUG_PIN_MB|plug_has_made_name|plug_has_label_of_service)\b')
+MAY_KNOW_CONVENTIONS = (
+    "lib/apps/compose/", "lib/apps/compose_service.h", "tests/",
+    "lib/rights/harmless.c",  # lists the labels that need no approval
+    "cli/described.c", "cli/compose/defaults/derive.c", "plugins/api/marathon/apply/older_owners.c",  # for older leaders and clients
+    "cli/compose/names/", "cli/verbs/removal.c",  # the engine's name of a volume, which only its label has
+    *(f"cli/compose/{name}." for name in "holders networks paths stores translate volumes".split()))
+# Docker's `mount` parameter has one writer and one decoder.
+MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)')
 MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
@@ -496,6 +508,8 @@ def check_text(lint, path, lines):
                 lint.say(path, number, rule, text)
         if is_c and MOUNT_TEXT.search(line) and not path.startswith(MAY_KNOW_MOUNT_TEXT):
             lint.say(path, number, "mount-text", "ask lib/apps/mounts what an app mounts")
+        if is_c and CONVENTION.search(line) and not path.startswith(MAY_KNOW_CONVENTIONS):
+            lint.say(path, number, "convention", "ask the description: lib/apps/compose_service.h, lib/apps/compose/volumes.h or cli/described.h")
         if is_c and DISABLED_ASSERT.search(line):
             if not is_let_off(lines, number, "disabled-assert"):
                 lint.say(path, number, "disabled-assert", "an assert in a comment")

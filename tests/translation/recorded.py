@@ -6,7 +6,7 @@ import shutil
 import sys
 import tempfile
 
-from leader import Leader, differences, without_lists
+from leader import Leader, differences, task_of, without_lists
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROJECTS = [HERE / "everything", *(HERE / "../differential" / name for name in "connections checks hooks process reserved-words sequences sharing".split()),
@@ -72,6 +72,20 @@ def changes(leader, folder, stored):
     return found
 
 
+def check_descriptions(leader, folder, stored):
+    """Masters of 0.6.0 get the same definitions as those of 0.5.0, and a description of each."""
+    for version, before in stored.items():
+        plain = before and leader.translate(folder, before)
+        if not plain:
+            continue
+        sent = leader.translate(folder, plain, masters="0.6.0")
+        assert leader.translate(folder, sent, masters="0.6.0") == sent, (folder.name, version, "a second deploy changes something")
+        for definition in sent.values():
+            description = task_of(definition).pop("compose")
+            assert ("service" in description) != ("MUSTER_COMPOSE_HOLDER" in definition["labels"]), (definition["id"], description)
+        assert sent == plain, (folder.name, version, differences(plain, sent))
+
+
 def main(records=None, *old_clients):
     leader = Leader()
     for project in PROJECTS[:2] if os.environ.get("TEST_SHORT") else PROJECTS:
@@ -80,6 +94,7 @@ def main(records=None, *old_clients):
             record = {"stored": store(leader, folder, *old_clients)} if old_clients else read_record(project)
             assert record["stored"]["0.4.0"], leader.output
             found = changes(leader, folder, record["stored"])
+            check_descriptions(leader, folder, record["stored"])
         if records == "--record":
             write_record(project, {**record, "changes": found})
         else:

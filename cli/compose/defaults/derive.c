@@ -7,6 +7,7 @@
 #include "apps/applying/owners.h"
 #include "cli/compose/carried.h"
 #include "cli/compose/networks.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
 #include "containers/task_network.h"
@@ -138,7 +139,7 @@ static enum cmp_default_state rerun_state(const struct stored_service *s)
     const json_t *app;
     json_array_foreach (s->all->cluster->apps, k, app) {
         const json_t *list = json_object_get(app, CMP_KEPT_FIELD);
-        if (has_field(json_object_get(app, "labels"), PLUG_LABEL_HOLDER)) {
+        if (cli_is_volume_owner(app)) {
             continue;
         }
         services++;

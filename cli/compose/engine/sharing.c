@@ -183,7 +183,7 @@ void cmp_sharing_plan(struct cmp_apps *all)
         struct cmp_store *pin =
             cmp_store_get(all, cmp_store_name(all->r, "host", partner->name),
                           partner->name, a->service);
-        pin->is_pin = true;
+        pin->kind = MU_COMPOSE_PIN;
         pin->users[i] = pin->users[partner - all->v] = true;
     }
 }

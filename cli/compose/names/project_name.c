@@ -9,6 +9,7 @@
 #include "cli/compose/values.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -50,6 +51,9 @@ static const char *stored_project_name(const json_t *app)
 {
     size_t i;
     const json_t *parameter;
+    if (cli_description(app) != NULL) {
+        return cli_text(cli_description(app), "project");
+    }
     const json_t *docker = json_object_get(json_object_get(app, "container"), "docker");
     json_array_foreach (json_object_get(docker, "parameters"), i, parameter) {
         const char *value = cli_text(parameter, "value");
@@ -113,7 +117,7 @@ void cmp_project_name_write(const struct cmp_apps *all, const json_t *stored, js
 {
     const json_t *labels = json_object_get(stored, "labels");
     /* An unchanged file must not change what an older CLI has stored. */
-    bool is_older = json_object_get(labels, PLUG_LABEL_HOLDER) != NULL &&
+    bool is_older = cli_is_volume_owner(stored) &&
                     json_object_get(labels, PLUG_LABEL_PROJECT) == NULL;
     if (can_collide(all->project) && !is_older) {
         cmp_json_set(json_object_get(app, "labels"), PLUG_LABEL_PROJECT,

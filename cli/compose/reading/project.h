@@ -47,9 +47,10 @@ struct cmp_request {
     const json_t *restarting;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
-    bool renames_volumes; /* --rename-volumes */
-    bool is_brief;        /* see cmp_detail() */
-    bool drops_defaults;  /* --drop-kept-defaults */
+    bool renames_volumes;  /* --rename-volumes */
+    bool keeps_mount_data; /* --keep-mount-data */
+    bool is_brief;         /* see cmp_detail() */
+    bool drops_defaults;   /* --drop-kept-defaults */
     /* Decide whether the group is a preview. The function may be NULL. */
     void (*choose_preview)(void *arg, const char *group, struct cmp_preview *out);
     /* Fill the zeroed `out`. The function may be NULL. */

@@ -58,6 +58,8 @@ static inline const struct plug_hazard_row *plug_hazard_rows(void)
         {MU_HAZARD_SECOND_INSTANCE, "secondInstance", "shared-data"},
         {MU_HAZARD_SECOND_SERVICE, "secondService", "shared-data"},
         {MU_HAZARD_NEEDS_DOCKER, "needsDocker", "docker-only"},
+        {MU_HAZARD_SPLIT_DATA, "splitData", "data-loss"},
+        {MU_HAZARD_REPLACED_FOLDER, "replacedBindMount", "data-loss"},
         {0},
     };
     return rows;

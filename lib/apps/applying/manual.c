@@ -14,8 +14,7 @@
 
 static bool can_have_manual(const struct mu_app *app)
 {
-    return app->pod == NULL && (plug_is_compose_service(app) ||
-                                mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL);
+    return app->pod == NULL && plug_is_of_compose(app);
 }
 
 static char *name_of_domain(const struct mu_exposed *e)

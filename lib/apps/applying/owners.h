@@ -6,21 +6,12 @@
 #ifndef PLUG_APPLYING_OWNERS_H
 #define PLUG_APPLYING_OWNERS_H
 
-#include <muster/app.h>
-
-/* Holders and retired owners have this label. */
-#define PLUG_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
-/* This and the name of a persistent volume make a label of its owner. The value is the
- * volume's key in the Compose file, a blank, and the name that Docker Compose gives it.
- * Without the label, the key is the persistent volume's name. */
-#define PLUG_LABEL_VOLUME "MUSTER_COMPOSE_VOLUME_"
-/* The Compose name of the project of a holder or a retired owner. */
-#define PLUG_LABEL_PROJECT "MUSTER_COMPOSE_PROJECT"
+#include "apps/compose_service.h"
 
 static inline bool plug_is_retired_owner(const struct mu_app *app)
 {
     return !app->holds_only && app->instances == 0 && !app->every_host &&
-           app->disk_count > 0 && mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+           app->disk_count > 0 && plug_is_volume_owner(app);
 }
 
 /* A CLI before 0.5.0 writes a retired owner without `networks`, which means the host's.

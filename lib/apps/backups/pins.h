@@ -6,25 +6,7 @@
 #define PLUG_BACKUPS_PINS_H
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
-
-enum { PLUG_PIN_MB = 2 };
-
-/* The names are those of cmp_store_name(): "host-srv-pg-0a1b2c3d". */
-static inline bool plug_is_pin_name(const char *name)
-{
-    if (strncmp(name, "host-", strlen("host-")) != 0) {
-        return false;
-    }
-    const char *checksum = strrchr(name, '-') + 1;
-    return strlen(checksum) == 8 && strspn(checksum, "0123456789abcdef") == 8;
-}
-
-static inline bool plug_is_pin(const char *name, int64_t size_milli)
-{
-    return size_milli == PLUG_PIN_MB * INT64_C(1000) && plug_is_pin_name(name);
-}
 
 /* Does this absolute path look like a socket or a part of the system? It gets no pin. */
 static inline bool plug_is_system_path(const char *path)

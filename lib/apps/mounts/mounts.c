@@ -1,14 +1,13 @@
 /* See mounts.h. */
 #include "apps/mounts/mounts.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/backups/pins.h"
-#include "apps/mounts/labels.h"
+#include "apps/compose/volumes.h"
+#include "apps/compose_service.h"
 #include "apps/mounts/parameters.h"
-#include "base/hash.h"
+#include "base/alloc.h"
 #include "base/vec.h"
 #include "containers/docker_options.h"
 
@@ -42,61 +41,37 @@ static struct plug_mount new_mount(enum plug_mount_kind kind,
 
 /* ---- volumes ---- */
 
-/* The name is that of cmp_store_name(): "dir-WORDS-CHECKSUM" or "file-WORDS-CHECKSUM". */
-static bool is_volume_of_path(const char *volume, const char *path)
+static struct plug_mount
+new_volume(const struct mu_app *app, const char *name, const char *sandbox_path)
 {
-    const char *dash = strrchr(volume, '-');
-    if (dash == NULL) {
-        return false;
+    enum plug_mount_kind kind = PLUG_MOUNT_DATA;
+    uint32_t meaning = plug_volume_meaning(app, name).kind;
+    if (meaning == MU_COMPOSE_PIN) {
+        kind = PLUG_MOUNT_PIN;
+    } else if (meaning == MU_COMPOSE_FILES) {
+        kind = PLUG_MOUNT_PROJECT_FILES;
     }
-    mu_auto_free char *whole =
-        mu_xasprintf("%.*s:%s", (int)strcspn(volume, "-"), volume, path);
-    char checksum[sizeof("0a1b2c3d")];
-    (void)snprintf(checksum, sizeof(checksum), "%08x",
-                   mu_crc32c(0, whole, strlen(whole)));
-    return strcmp(dash + 1, checksum) == 0;
+    struct plug_mount m = new_mount(kind, PLUG_ORIGIN_VOLUME, name, sandbox_path);
+    const char *path = plug_volume_path(app, name);
+    m.project_path = path != NULL ? path : "";
+    return m;
 }
 
 const char *
 plug_project_path_of(const struct mu_app *owner, const char *volume, bool *out_is_copy)
 {
-    *out_is_copy = false;
-    for (size_t i = 0; i < owner->labels.count; i++) {
-        const struct mu_pair *label = &owner->labels.v[i];
-        if (strncmp(label->key, PLUG_LABEL_PATH, strlen(PLUG_LABEL_PATH)) != 0) {
-            continue;
-        }
-        const char *blank = label->value != NULL ? strchr(label->value, ' ') : NULL;
-        if (blank != NULL && is_volume_of_path(volume, blank + 1)) {
-            *out_is_copy = strncmp(label->value, "files ", strlen("files ")) == 0;
-            return blank + 1;
-        }
-    }
-    return NULL;
-}
-
-static void add_own_volume(struct plug_mounts *all,
-                           const struct mu_app *app,
-                           const struct mu_persistent_volume *d)
-{
-    const char *name = d->container_path;
-    bool is_copy;
-    const char *path = plug_project_path_of(app, name, &is_copy);
-    enum plug_mount_kind kind = is_copy ? PLUG_MOUNT_PROJECT_FILES : PLUG_MOUNT_DATA;
-    if (plug_is_pin(name, d->size_milli)) {
-        kind = PLUG_MOUNT_PIN;
-    }
-    struct plug_mount m = new_mount(kind, PLUG_ORIGIN_VOLUME, name, name);
-    m.owner = app->id != NULL ? app->id : "";
-    m.project_path = path != NULL ? path : "";
-    MU_VEC_PUSH(all, m);
+    *out_is_copy = plug_volume_meaning(owner, volume).kind == MU_COMPOSE_FILES;
+    return plug_volume_path(owner, volume);
 }
 
 /* Add each volume with its path in the sandbox as the target. */
 static void add_volumes(struct plug_mounts *all, const struct mu_app *app)
 {
     for (size_t i = 0; i < app->disk_count; i++) {
-        add_own_volume(all, app, &app->disks[i]);
+        const char *name = app->disks[i].container_path;
+        struct plug_mount m = new_volume(app, name, name);
+        m.owner = app->id != NULL ? app->id : "";
+        MU_VEC_PUSH(all, m);
     }
     for (size_t i = 0; i < app->externals.count; i++) {
         const struct mu_external_volume *e = &app->externals.v[i];
@@ -108,9 +83,12 @@ static void add_volumes(struct plug_mounts *all, const struct mu_app *app)
     }
     for (size_t i = 0; i < app->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(app, i);
-        struct plug_mount m =
-            new_mount(plug_is_pin_name(b.volume) ? PLUG_MOUNT_PIN : PLUG_MOUNT_DATA,
-                      PLUG_ORIGIN_VOLUME, b.volume, b.path);
+        struct plug_mount m = new_volume(app, b.volume, b.path);
+        /* Only the owner can send the files again, so a borrower depends on the volume.
+         */
+        if (m.kind == PLUG_MOUNT_PROJECT_FILES) {
+            m.kind = PLUG_MOUNT_DATA;
+        }
         m.owner = keep_text(all, b.lender);
         m.is_borrowed = m.is_shared = true;
         MU_VEC_PUSH(all, m);
@@ -243,7 +221,7 @@ static void add_paths(struct plug_mounts *all, const struct mu_app *app)
 
 bool plug_has_private_form(const struct mu_app *app)
 {
-    return mu_pairs_get(&app->labels, PLUG_LABEL_PRIVATE) != NULL && !app->every_host;
+    return plug_is_in_private_project(app) && !app->every_host;
 }
 
 /* Is `path` the directory, or below it? The directory "" contains everything. */
@@ -257,7 +235,7 @@ static bool lies_in(const char *path, const char *directory)
                         (path[len] == '/' || path[len] == '\0'));
 }
 
-static bool is_same_path(const char *a, const char *b)
+bool plug_is_same_path(const char *a, const char *b)
 {
     return lies_in(a, b) && lies_in(b, a);
 }
@@ -265,7 +243,7 @@ static bool is_same_path(const char *a, const char *b)
 static const struct plug_mount *find_at(const struct plug_mounts *all, const char *target)
 {
     for (size_t i = 0; i < all->count; i++) {
-        if (is_same_path(all->v[i].target, target)) {
+        if (plug_is_same_path(all->v[i].target, target)) {
             return &all->v[i];
         }
     }
@@ -279,7 +257,7 @@ static enum plug_mount_kind kind_of_anonymous(const struct mu_app *app,
     bool is_temporary = plug_has_private_form(app);
     for (size_t i = 0; i < app->anonymous_volumes.count; i++) {
         const struct mu_pair *p = &app->anonymous_volumes.v[i];
-        is_temporary |= is_same_path(p->key, target) && p->value != NULL &&
+        is_temporary |= plug_is_same_path(p->key, target) && p->value != NULL &&
                         strcmp(p->value, "temporary") == 0;
     }
     return is_temporary ? PLUG_MOUNT_SCRATCH : PLUG_MOUNT_ANONYMOUS;

@@ -1,8 +1,8 @@
 /* Lists what an app, a pod or the task of a job mounts.
  *
  * A definition states mounts in several ways: as volumes, as `borrows`, as Docker
- * parameters, and with labels that the CLI writes for a Compose file. Only this module
- * decodes them. Secrets and the copies and blobs in `files` are a part of the definition,
+ * parameters, and in the description of a Compose service. This module
+ * joins them. Secrets and the copies and blobs in `files` are a part of the definition,
  * and are not listed. The results depend only on the definition. Any thread may call
  * these functions. */
 #ifndef PLUG_MOUNTS_MOUNTS_H
@@ -57,7 +57,7 @@ struct plug_mount {
     /* The `hostPath` as written, or the parameter's value. */
     const char *text;
     /* The relative bind mount of a Compose file that has become this volume, such as
-     * "./data". Only the volume's owner knows it. */
+     * "./data". */
     const char *project_path;
     bool is_writable;
     /* All instances on one host get the same data. */
@@ -82,6 +82,8 @@ void plug_mounts_release(struct plug_mounts *mounts);
  * PLUG_MOUNT_PROJECT_FILES. */
 const char *
 plug_project_path_of(const struct mu_app *owner, const char *volume, bool *out_is_copy);
+/* Are the paths equal, apart from slashes at their ends? */
+bool plug_is_same_path(const char *a, const char *b);
 
 /* Is it a Compose service in the private form? That form keeps all of a service's data in
  * persistent volumes, or on one host. */

@@ -7,6 +7,7 @@
 #include <muster/buf.h>
 
 #include "apps/app_network.h"
+#include "apps/compose_service.h"
 #include "apps/local_volume.h"
 #include "containers/compose_labels.h"
 #include "containers/oom.h"
@@ -226,8 +227,7 @@ void dkr_describe_limits(const struct mu_resources *resources,
 static const char *choose_sandbox_directory(const struct build *b)
 {
     const char *usual = b->options->sandbox_directory;
-    const char *mark = mu_pairs_get(&b->task->labels, "MUSTER_PORT_VARIABLES");
-    bool is_service = mark != NULL && strcmp(mark, "false") == 0;
+    bool is_service = plug_is_task_of_service(b->task);
     for (size_t i = 0; is_service && i < b->container->volumes.count; i++) {
         const char *path = b->container->volumes.v[i].container_path;
         size_t len = path != NULL ? strlen(path) : 0;

@@ -10,6 +10,7 @@
 #include <muster/network.h>
 
 #include "apps/app_of_task.h"
+#include "apps/compose_service.h"
 #include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
 #include "containers/compose_labels.h"
 #include "containers/docker/text.h"
@@ -32,12 +33,11 @@ static const char *volume_directory(const struct mu_task_info *task, size_t i)
 
 static bool needs_host_name(const struct mu_task_info *task, struct plug_app_id *out_app)
 {
-    const char *mark = mu_pairs_get(&task->labels, "MUSTER_PORT_VARIABLES");
     bool has_volume = false;
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         has_volume |= volume_directory(task, i) != NULL;
     }
-    return has_volume && mark != NULL && dkr_equal(mark, "false") &&
+    return has_volume && plug_is_task_of_service(task) &&
            !plug_is_task_of_run(task->id.s) && plug_app_of_task(task->id.s, out_app);
 }
 

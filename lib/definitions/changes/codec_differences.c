@@ -27,7 +27,8 @@ void mrt_whole_write(struct mu_jw *w, const struct mu_app *app)
 json_t *mrt_configuration_create(const struct mu_app *app)
 {
     static const char *const left_out[] = {"version", "versionInfo", "instances",
-                                           "ports",   "uris",        "keptDefaults"};
+                                           "ports",   "uris",        "keptDefaults",
+                                           "compose"};
     struct mu_buf text;
     struct mu_jw w;
     mu_buf_init(&text, DEFINITION_MAX);
@@ -66,7 +67,8 @@ void mrt_files_by_path(json_t *c)
 void mrt_job_make_comparable(json_t *job)
 {
     json_t *run = json_object_get(job, "run");
-    (void)json_object_del(run, "keptDefaults"); /* it may be absent */
+    (void)json_object_del(run, "keptDefaults"); /* these may be absent */
+    (void)json_object_del(run, "compose");
     mrt_files_by_path(run);
 }
 

@@ -16,6 +16,7 @@
 #include "definitions/jobs/codec_strict.h"
 #include "definitions/json/members.h"
 #include "definitions/network_forms.h"
+#include "definitions/own/codec_compose.h"
 #include "definitions/own/codec_files.h"
 #include "definitions/own/codec_kept_defaults.h"
 #include "definitions/own/codec_lending.h"
@@ -362,6 +363,7 @@ void mrt_run_decode(const struct mrt_at *at,
     read_run_placement(at, run, task);
     mrt_files_decode(at, run, task);
     mrt_kept_defaults_decode(at, run, task);
+    mrt_compose_decode(at, run, task);
     task->max_launch_delay_ms = RUN_MAX_DELAY_MS;
     (void)read_span(at, run, "maxLaunchDelay", &task->max_launch_delay_ms);
     task->has_kill_grace =
@@ -489,6 +491,7 @@ void mrt_run_write(struct mu_jw *w, const struct job *job)
     mrt_borrows_write(w, task);
     mrt_files_write(w, task);
     mrt_kept_defaults_write(w, task);
+    mrt_compose_write(w, task);
     if (job->time_limit_ms != 0) {
         write_span(w, "timeLimitSeconds", job->time_limit_ms);
     }

@@ -8,6 +8,7 @@
 #include "definitions/json/problems.h"
 #include "definitions/own/codec_anonymous.h"
 #include "definitions/own/codec_backup.h"
+#include "definitions/own/codec_compose.h"
 #include "definitions/own/codec_ends.h"
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
@@ -67,6 +68,7 @@ static const struct own_member {
     {"rerun", mrt_rerun_decode, mrt_rerun_keep, NULL, mrt_rerun_write},
     {"keptDefaults", mrt_kept_defaults_decode, mrt_kept_defaults_keep, NULL,
      mrt_kept_defaults_write},
+    {"compose", mrt_compose_decode, mrt_compose_keep, NULL, mrt_compose_write},
     {"backup", mrt_backup_decode, mrt_backup_keep, mrt_backup_settle, mrt_backup_write},
 };
 
@@ -99,7 +101,8 @@ void mrt_own_decode(const struct mrt_at *at,
             (mrt_is_lending_member(m->key) || mrt_is_start_member(m->key) ||
              m->decode == mrt_finish_decode || m->decode == mrt_docker_stop_decode ||
              m->decode == mrt_anonymous_decode || m->decode == mrt_early_decode ||
-             m->decode == mrt_backup_decode || m->decode == mrt_kept_defaults_decode)) {
+             m->decode == mrt_backup_decode || m->decode == mrt_kept_defaults_decode ||
+             m->decode == mrt_compose_decode)) {
             /* A warning would not do, because the pod would run without its data or
              * backups, or would run again. */
             if (is_named) {

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/compose.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/task.h"
@@ -177,6 +179,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_strings_release(&own->shared_networks);
     mu_pairs_release(&own->anonymous_volumes);
     mu_strings_release(&own->kept_defaults);
+    mu_compose_unref(own->compose);
     mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);
@@ -305,6 +308,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_strings_copy(&a->shared_networks, &src->shared_networks);
     mu_pairs_copy(&a->anonymous_volumes, &src->anonymous_volumes);
     mu_strings_copy(&a->kept_defaults, &src->kept_defaults);
+    a->compose = mu_compose_ref(src->compose);
     mu_strings_copy(&a->loopback_ports, &src->loopback_ports);
     mu_pairs_copy(&a->borrows, &src->borrows);
     mu_pairs_copy(&a->segments, &src->segments);

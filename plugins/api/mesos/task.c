@@ -139,8 +139,7 @@ static void write_health_check(struct mu_jw *w, const struct mu_task_info *info)
             write_seconds(w, "grace_period_seconds", c->grace_ms);
             /* This API shows no environment variables, which Compose interpolates here.
              */
-            write_probe(w, c,
-                        plug_has_compose_label(&info->labels) ? PLUG_HIDDEN : c->command);
+            write_probe(w, c, plug_is_task_of_service(info) ? PLUG_HIDDEN : c->command);
             mu_jw_object_end(w);
             return;
         }

@@ -6,7 +6,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/projects.h"
-#include "apps/backups/pins.h"
+#include "apps/compose/volumes.h"
 #include "apps/mounts/mounts.h"
 #include "apps/project_secrets.h"
 #include "apps/retention.h"
@@ -175,7 +175,8 @@ static void name_home(void *arg, const void *row)
     const struct mu_home_row *h = row;
     for (size_t i = 0; i < h->volume_count; i++) {
         const struct mu_local_volume *volume = &h->volumes[i];
-        if (plug_is_pin(volume->container_path, volume->size_milli)) {
+        if (plug_sized_volume_meaning(NULL, volume->container_path, volume->size_milli)
+                .kind == MU_COMPOSE_PIN) {
             continue;
         }
         mu_auto_free char *name =

@@ -4,7 +4,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
 #include "apps/applying/guards.h"
-#include "apps/backups/pins.h"
+#include "apps/compose/volumes.h"
 #include "apps/project_secrets.h"
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
@@ -488,7 +488,7 @@ static const char *find_deleted_volume(const struct prj *p, const struct prj_app
     for (size_t i = 0; found == NULL && i < s->after->disk_count; i++) {
         const char *name = s->after->disks[i].container_path;
         if (plug_disk_at(s->before, name) == NULL && !plug_is_listed(&present, name) &&
-            !plug_is_pin_name(name)) {
+            !plug_volume_is_pin(s->after, name)) {
             found = name;
         }
     }

@@ -2,10 +2,10 @@
 #include "selection.h"
 
 #include "apps/app_borrows.h"
-#include "apps/applying/bind_volumes.h"
 #include "apps/applying/guards.h"
 #include "apps/applying/owners.h"
-#include "apps/mounts/mounts.h"
+#include "apps/compose/derive.h"
+#include "apps/compose/volumes.h"
 #include "definitions/app_id.h"
 #include "kit/texts.h"
 #include "removal.h"
@@ -143,13 +143,13 @@ static bool is_volume_used(const struct division *d, const char *name)
 static char *
 why_volume_stays(const struct division *d, const char *name, const char *host)
 {
-    if (plug_is_pin_name(name)) {
+    uint32_t kind = plug_volume_meaning(d->app, name).kind;
+    if (kind == MU_COMPOSE_PIN) {
         return mu_xasprintf("%s keeps its place on %s for the next 'up'.", d->app->id,
                             host);
     }
-    if (plug_is_bind_volume(name)) {
-        bool is_copy;
-        const char *path = plug_project_path_of(d->app, name, &is_copy);
+    if (plug_compose_is_bind(kind)) {
+        const char *path = plug_volume_path(d->app, name);
         return mu_xasprintf("The bind mount %s keeps its data on %s for the next 'up'.",
                             path != NULL ? path : name, host);
     }
@@ -228,7 +228,7 @@ static struct mu_app *owner_of_kept_volumes(const struct division *d)
         owner->network_mode = MU_APP_NET_NONE;
     }
     owner->instances = 0;
-    mu_pairs_set(&owner->labels, PLUG_LABEL_HOLDER, "true");
+    plug_compose_retire(owner);
     mu_volumes_release(&owner->volumes);
     mu_pairs_release(&owner->borrows);
     mu_strings_release(&owner->jobs_before);

@@ -6,6 +6,7 @@
 #include "apps/applying/owners.h"
 #include "apps/applying/project_keys.h"
 #include "apps/applying/projects.h"
+#include "apps/compose_service.h"
 #include "definitions/app_id.h"
 #include "kit/first_clause.h"
 #include "kit/texts.h"
@@ -13,14 +14,12 @@
 
 bool prj_is_of_compose(const struct mu_app *app)
 {
-    return plug_same_text(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false") ||
-           mu_pairs_get(&app->labels, "MUSTER_COMPOSE_HOLDER") != NULL;
+    return plug_is_of_compose(app);
 }
 
 bool prj_only_owns_volumes(const struct mu_app *app)
 {
-    return mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL &&
-           (app->holds_only || app->instances == 0);
+    return plug_is_volume_owner(app) && (app->holds_only || app->instances == 0);
 }
 
 char *prj_path_of(const char *id)

@@ -15,6 +15,8 @@
 
 #include <muster/app.h>
 
+#include "apps/compose/conventions.h"
+#include "apps/compose/derive.h"
 #include "base/alloc.h"
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
@@ -29,6 +31,13 @@ static inline struct mu_app *make_app(const char *id, uint32_t instances)
     a->cpus_milli = 100;
     a->mem_milli = 32000;
     return a;
+}
+
+/* As the leader stores the Compose service of a released client. */
+static inline void make_service(struct mu_app *a)
+{
+    mu_pairs_add(&a->labels, PLUG_LABEL_PORT_VARIABLES, "false");
+    mu_app_set_compose(a, plug_compose_derive(a, NULL));
 }
 
 static inline void set_text(char **member, const char *text)

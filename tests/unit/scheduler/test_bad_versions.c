@@ -90,7 +90,7 @@ static struct mu_app *service(const char *id, const char *cmd)
     a->may_end_at_start = a->has_container = true;
     a->container_type = MU_CONTAINER_DOCKER;
     a->image = mu_xasprintf("%s@" DIGEST, cmd);
-    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    make_service(a);
     return a;
 }
 

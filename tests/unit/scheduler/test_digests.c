@@ -466,7 +466,7 @@ static void the_copy_of_a_forgotten_version_keeps_its_digest(void **state)
 static struct mu_app *compose_service(enum kind kind, const char *build)
 {
     struct mu_app *a = version(kind, build);
-    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    make_service(a);
     return a;
 }
 

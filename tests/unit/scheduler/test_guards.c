@@ -18,7 +18,7 @@ static struct mu_app *service(const char *id, uint32_t instances, bool writes)
     a->container_type = MU_CONTAINER_DOCKER;
     a->upgrade = (struct mu_upgrade_strategy){0};
     set_text(&a->image, IMAGE);
-    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    make_service(a);
     if (writes) {
         mu_pairs_add(&a->parameters, "mount", "type=volume,target=/data,source=data");
     }
@@ -113,6 +113,75 @@ static void declared_sharing_survives_a_stop_and_a_start(void **state)
     world_close(w);
 }
 
+static void skip_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+/* Store more versions than the scheduler keeps. */
+static void outlive_versions(const char *id, uint32_t instances)
+{
+    for (int64_t i = 1; i <= 60; i++) {
+        struct mu_app *a = service(id, instances, true);
+        a->backoff_ms = 1000 + (uint64_t)i;
+        assert_int_equal(put_services((struct mu_command_request){0}, a, NULL), 0);
+        world_advance(w, 10000);
+    }
+    assert_true(scheduler_query(w->s, &w->now, MU_Q_APP_VERSIONS, id, skip_row, NULL) <
+                60);
+}
+
+static void accepted_sharing_outlasts_the_versions_and_the_leader(void **state)
+{
+    (void)state;
+    const struct mu_command_request plain = {0}, forced = {.force = true};
+    world_open(w);
+    deploy(w, service(ids[0], 1, true));
+    assert_int_equal(put_services(plain, service(ids[0], 2, true), NULL), MU_E_INVALID);
+    assert_int_equal(put_services(plain, service(ids[1], 1, true), NULL), MU_E_INVALID);
+    assert_int_equal(
+        put_services(forced, service(ids[0], 2, true), service(ids[1], 1, true)), 0);
+    world_advance(w, 10000);
+    assert_int_equal(
+        put_services(plain, service(ids[0], 0, true), service(ids[1], 0, true)), 0);
+    world_advance(w, 10000);
+    outlive_versions(ids[0], 0);
+    outlive_versions(ids[1], 0);
+    world_crash(w);
+    world_advance(w, 10000);
+    assert_int_equal(
+        put_services(plain, service(ids[0], 2, true), service(ids[1], 1, true)), 0);
+    world_advance(w, 10000);
+    assert_int_equal(count_writers(), 3);
+    assert_int_equal(put_services(plain, service(ids[1], 2, true), NULL), MU_E_INVALID);
+    assert_int_equal(put_services(plain, service(ids[2], 1, true), NULL), MU_E_INVALID);
+    world_close(w);
+}
+
+static void a_label_alone_makes_no_service(void **state)
+{
+    (void)state;
+    const struct {
+        bool has_limits; /* as every released CLI writes */
+        int status;
+    } rows[] = {{false, 0}, {true, MU_E_INVALID}};
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        world_open(w);
+        for (uint32_t instances = 1; instances <= 2; instances++) {
+            struct mu_app *a = service(ids[0], instances, true);
+            mu_app_set_compose(a, NULL);
+            a->limits.mem_milli = rows[i].has_limits ? MU_UNLIMITED : 0;
+            assert_int_equal(put_services((struct mu_command_request){0}, a, NULL),
+                             instances == 2 ? rows[i].status : 0);
+            world_advance(w, 10000);
+            world_crash(w);
+            world_advance(w, 10000);
+        }
+        world_close(w);
+    }
+}
+
 static void a_failed_rename_returns_the_data_to_one_writer(void **state)
 {
     (void)state;
@@ -152,6 +221,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_sequence_of_changes_adds_a_writer),
+        cmocka_unit_test(accepted_sharing_outlasts_the_versions_and_the_leader),
+        cmocka_unit_test(a_label_alone_makes_no_service),
         cmocka_unit_test(a_failed_rename_returns_the_data_to_one_writer),
         cmocka_unit_test(a_rollback_restores_a_pruned_service_that_shared_the_data),
         cmocka_unit_test(declared_sharing_survives_a_stop_and_a_start),

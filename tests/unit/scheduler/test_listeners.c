@@ -46,7 +46,7 @@ static struct mu_app *service(const char *cmd)
     a->container_type = MU_CONTAINER_MESOS;
     a->network_mode = MU_APP_NET_CONTAINER;
     mu_strings_add(&a->network_names, MU_PRIVATE_NETWORK);
-    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    make_service(a);
     mu_app_add_mapping(a)->container_port = 80;
     mu_app_add_mapping(a)->container_port = 81;
     return a;

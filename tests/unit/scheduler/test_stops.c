@@ -10,7 +10,7 @@ static struct mu_app *service(enum form form, size_t i, uint32_t instances)
 {
     struct mu_app *a = make_app(ids[i], instances);
     if (form != MARATHON) {
-        mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+        make_service(a);
     }
     if (i != DB) {
         mu_strings_add(&a->dependencies, ids[i + 1]);

@@ -8,6 +8,7 @@
 #include "apply/plan.h"
 #include "apps/applying/guards.h"
 #include "apps/applying/projects.h"
+#include "apps/compose_service.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
@@ -15,6 +16,7 @@
 #include "kit/alloc.h"
 #include "kit/texts.h"
 #include "peers/defaults_header.h"
+#include "peers/older/masters.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/permission.h"
@@ -109,9 +111,16 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     const char **ids = plug_alloc_array(p->item_count + 1, sizeof(*ids));
     struct mu_pairs expected = {0};
     struct mu_strings declared = {0};
-    mu_strings_copy(&declared, &p->batch.kept);
+    bool is_described = false;
     for (size_t i = 0; i < p->batch.app_count; i++) {
-        mu_strings_add(&declared, p->batch.apps[i].app->id);
+        const struct mu_app *app = p->batch.apps[i].app;
+        mu_strings_add(&declared, app->id);
+        is_described |= app->compose != NULL && !app->compose->is_derived;
+    }
+    /* A description names the unselected services that share data. Without one, the
+     * client has checked them itself. */
+    for (size_t i = 0; !is_described && i < p->batch.kept.count; i++) {
+        mu_strings_add(&declared, p->batch.kept.v[i]);
     }
     bool cancels = (p->allowed & PLUG_GUARD_DEPLOYMENTS) != 0;
     struct mu_command_request cmd = {
@@ -135,7 +144,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
         .accepted_hazards = MU_HAZARD_SECOND_INSTANCE |
-                            (p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0),
+                            (p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0) |
+                            (p->cannot_describe ? MU_HAZARD_SPLIT_DATA : 0),
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
@@ -359,6 +369,9 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
         mu_http_header_get(req->headers, req->header_count, "User-Agent");
     p->is_from_older_cli =
         plug_same_text(client, "muster/0.3.0") || plug_same_text(client, "muster/0.4.0");
+    p->cannot_describe = p->is_from_older_cli || plug_same_text(client, "muster/0.5.0") ||
+                         plug_same_text(client, "muster/0.2.0") ||
+                         plug_has_older_master(c->rq.viewer.core, "0.6.0");
     return true;
 }
 

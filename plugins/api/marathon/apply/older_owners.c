@@ -3,24 +3,21 @@
 
 #include "apps/app_borrows.h"
 #include "apps/applying/owners.h"
+#include "apps/compose/conventions.h"
 #include "apps/compose_service.h"
 #include "containers/compose_labels.h"
 #include "endpoints/lookup.h"
 #include "kit/alloc.h"
 #include "requests/task_users.h"
 
-static bool only_owns_volumes(const struct mu_app *app)
-{
-    return mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
-}
-
 static void inherit_name_labels(struct mu_app *app, const struct mu_app *stored)
 {
     for (size_t i = 0; i < stored->labels.count; i++) {
         const char *key = stored->labels.v[i].key;
-        bool is_newer = strncmp(key, PLUG_LABEL_VOLUME, strlen(PLUG_LABEL_VOLUME)) == 0 ||
-                        strcmp(key, PLUG_LABEL_FIRST_ID) == 0 ||
-                        (strcmp(key, PLUG_LABEL_PROJECT) == 0 && only_owns_volumes(app));
+        bool is_newer =
+            strncmp(key, PLUG_LABEL_VOLUME, strlen(PLUG_LABEL_VOLUME)) == 0 ||
+            strcmp(key, PLUG_LABEL_FIRST_ID) == 0 ||
+            (strcmp(key, PLUG_LABEL_PROJECT) == 0 && plug_is_volume_owner(app));
         if (is_newer && mu_pairs_get(&app->labels, key) == NULL) {
             mu_pairs_add(&app->labels, key, stored->labels.v[i].value);
         }
@@ -80,7 +77,7 @@ int mrt_older_owners_complete(struct mrt_plan *p, const struct plug_viewer *v)
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < p->batch.app_count; i++) {
         struct mu_app *app = p->batch.apps[i].app, *stored = NULL;
-        if (plug_is_compose_service(app) || only_owns_volumes(app)) {
+        if (plug_is_of_compose(app)) {
             rc = mrt_find_app(v, app->id, &stored);
         }
         if (stored == NULL) {

@@ -10,6 +10,7 @@
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/guards.h"
+#include "apps/compose/derive.h"
 #include "apps/compose_service.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
@@ -52,7 +53,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         }
         /* The command of 0.3.0 cannot name what a later one makes of a Compose file. */
         if (!p->wants_defaults && item->stored != NULL && app->pod == NULL &&
-            mu_pairs_get(&app->labels, "MUSTER_COMPOSE_PRIVATE") != NULL) {
+            plug_is_in_private_project(app)) {
             mrt_older_files_inherit(p->batch.apps[i].app, item->stored);
             mrt_reach_inherit(p->batch.apps[i].app, item->stored);
             mrt_starts_inherit(p->batch.apps[i].app, item->stored);
@@ -315,13 +316,14 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
 }
 
 /* The given definition may differ in details that no user sees, and that would restart
- * the instances. So submit the stored one with the new owners. */
+ * the instances. So submit the stored one with the new owners and description. */
 static void submit_only_owners(struct mrt_batch_app *given, struct mrt_item *item)
 {
     struct mu_app *app = mu_app_clone(item->stored);
     mu_strings_copy(&app->manual_settings, &item->settled->manual_settings);
     mu_pairs_copy(&app->secret_versions, &given->app->secret_versions); /* its wishes */
     app->knows_owners = app->sets_owners = true;
+    mu_app_set_compose(app, mu_compose_ref(item->settled->compose));
     mu_app_unref(given->app);
     given->app = app;
     item->id = app->id;
@@ -331,9 +333,10 @@ static void submit_only_owners(struct mrt_batch_app *given, struct mrt_item *ite
 void mrt_item_confirm(struct mrt_plan *p, struct mrt_item *item)
 {
     if (item->fate == MRT_UPDATED && looks_the_same(item->stored, item->settled)) {
-        /* A new owner is no difference, but it must be stored. */
+        /* A new owner or description is no difference, but it must be stored. */
         if (mu_strings_equal(&item->stored->manual_settings,
-                             &item->settled->manual_settings)) {
+                             &item->settled->manual_settings) &&
+            !plug_compose_is_news(item->settled, item->stored)) {
             item->fate = MRT_STAYS;
         } else {
             /* An equal configuration replaces instances only to finish a deployment. */

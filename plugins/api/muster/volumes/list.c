@@ -4,9 +4,8 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
+#include "apps/compose/volumes.h"
 #include "apps/home_keys.h"
-#include "apps/mounts/mounts.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
@@ -150,18 +149,18 @@ void mst_write_misplaced(struct mu_jw *w,
 struct volume_naming {
     struct mu_jw *w;
     const char *path;
+    uint32_t kind; /* enum mu_compose_mount_kind */
 };
 
 static void write_name_in_file(void *arg, const void *row)
 {
-    const struct volume_naming *n = arg;
-    const struct mu_app *owner = ((const struct mu_app_row *)row)->app;
-    mu_auto_free char *label = plug_format(PLUG_LABEL_VOLUME "%s", n->path);
-    const char *value = mu_pairs_get(&owner->labels, label);
-    mu_auto_free char *key = value != NULL ? plug_copy(value, strcspn(value, " ")) : NULL;
-    bool is_copy;
-    const char *name = key != NULL ? key : plug_project_path_of(owner, n->path, &is_copy);
-    if (name != NULL && strcmp(name, n->path) != 0) {
+    struct volume_naming *n = arg;
+    const struct plug_volume_meaning meaning =
+        plug_volume_meaning(((const struct mu_app_row *)row)->app, n->path);
+    mu_auto_free char *name =
+        meaning.source != NULL ? plug_copy(meaning.source, meaning.source_len) : NULL;
+    n->kind = meaning.kind;
+    if (name != NULL && meaning.kind != MU_COMPOSE_PIN && strcmp(name, n->path) != 0) {
         mu_jw_kv_string(n->w, "name", name);
     }
 }
@@ -182,10 +181,11 @@ static void write_volume(const struct writer *wr, const struct mst_volume *v)
     plug_kv_optional(w, "app", v->app_id);
     plug_kv_optional(w, "instance", v->app_id != NULL ? v->home_id : NULL);
     mu_jw_kv_string(w, "path", v->path);
+    struct volume_naming naming = {w, v->path, plug_volume_meaning(NULL, v->path).kind};
     if (v->app_id != NULL) {
-        (void)plug_view(wr->viewer, MU_Q_APPS, v->app_id, write_name_in_file,
-                        &(struct volume_naming){w, v->path});
+        (void)plug_view(wr->viewer, MU_Q_APPS, v->app_id, write_name_in_file, &naming);
     }
+    mu_jw_kv_string(w, "kind", plug_compose_kind_words()[naming.kind]);
     mst_write_bytes(w, "size", v->size_milli);
     write_volume_usage(wr, v->agent_id, v->id);
     mu_jw_kv_string(w, "node", v->agent_id);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
 #include "apps/compose_service.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
@@ -42,9 +41,8 @@ static bool goes_along(const struct restore *r, const struct mst_volume *v)
     /* `compose down --volumes` also deletes single volumes. What an earlier command has
      * deleted must not replace a live volume. */
     enum { ONE_REMOVAL_MS = 60 * 1000 };
-    bool is_of_compose = plug_is_compose_service(r->app) ||
-                         mu_pairs_get(&r->app->labels, PLUG_LABEL_HOLDER) != NULL;
-    if (is_of_compose && llabs(v->kept_ms - r->kept->kept_ms) > ONE_REMOVAL_MS) {
+    if (plug_is_of_compose(r->app) &&
+        llabs(v->kept_ms - r->kept->kept_ms) > ONE_REMOVAL_MS) {
         return false;
     }
     bool goes = is_of_instance(r, v);

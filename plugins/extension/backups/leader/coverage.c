@@ -2,8 +2,8 @@
 #include "leader/coverage.h"
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
 #include "apps/backups/gaps.h"
+#include "apps/compose/volumes.h"
 #include "kit/alloc.h"
 
 enum { REMARK_BYTES_MAX = 2000 };
@@ -46,7 +46,7 @@ json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id)
     for (size_t i = 0; app != NULL && i < app->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(app, i);
         struct mu_app *lender = bk_app(env, b.lender);
-        if (plug_saves_whole_volumes(lender) && !plug_is_pin_name(b.volume)) {
+        if (plug_saves_whole_volumes(lender) && !plug_volume_is_pin(lender, b.volume)) {
             json_object_set_new(
                 lenders, b.lender,
                 json_boolean(lender->holds_only || lender->instances == 0));
@@ -59,8 +59,9 @@ json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id)
 
 static bool is_pin_volume(const json_t *volume)
 {
-    return plug_is_pin(plug_get_text(volume, VOLUME.name),
-                       plug_get_number(volume, VOLUME.sizeMilli));
+    return plug_sized_volume_meaning(NULL, plug_get_text(volume, VOLUME.name),
+                                     plug_get_number(volume, VOLUME.sizeMilli))
+               .kind == MU_COMPOSE_PIN;
 }
 
 bool bk_coverage_has_data(const json_t *volumes)
@@ -227,8 +228,7 @@ static int check_renamed(const struct bk_env *env,
     struct mu_app *app = bk_app(env, plug_get_text(r->record, OPERATION.app));
     for (size_t i = 0; rc == 0 && app != NULL && i < app->disk_count; i++) {
         const char *name = app->disks[i].container_path;
-        mu_auto_free char *label = plug_format(PLUG_LABEL_VOLUME "%s", name);
-        if (mu_pairs_get(&app->labels, label) != NULL &&
+        if (plug_volume_has_recorded_key(app, name) &&
             plug_text(plug_get(r->download, RESULT.directories), name)[0] == '\0') {
             rc = mu_fail(err, MU_E_CONFLICT,
                          "the backup has the volume '%s', but not '%s'. Restore into a "

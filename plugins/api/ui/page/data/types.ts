@@ -90,6 +90,26 @@ export type JobDefinition = {
     })[] | null;
     sharedNetworks?: string[] | null;
     keptDefaults?: string[] | null;
+    compose?: {
+      project?: string;
+      service?: string;
+      directory?: string;
+      onlyVolumes?: boolean;
+      private?: boolean;
+      derived?: boolean;
+      ports?: {
+        port: number;
+        udp?: boolean;
+      }[];
+      mounts?: {
+        target: string;
+        kind?: "volume" | "anonymous" | "data" | "files" | "both" | "hostPath" | "pin" | "external" | "temporary";
+        source?: string;
+        volume?: string;
+        sharing?: "single" | "shared" | "separate" | "anywhere";
+        writers?: string[];
+      }[];
+    } | null;
     borrows?: {
       containerPath: string;
       app: string;
@@ -687,6 +707,7 @@ export interface Volume {
   instance?: string; // Instance ID.
   path: string; // The volume's `containerPath`.
   name?: string; // Its key or relative path in the Compose file, if that differs from `path`.
+  kind?: "volume" | "anonymous" | "data" | "files" | "both" | "hostPath" | "pin" | "external" | "temporary"; // What the volume stands for in a Compose file, as in `compose.mounts` of a definition.
   size: number; // Reserved size in bytes.
   node: string; // Agent ID.
   host: string; // Host name.
@@ -955,7 +976,7 @@ export interface AppliedApp {
     host: string | null; // Host name.
   }[]; // The instances that restart.
   misfit?: string; // Why no host could run the new instances.
-  misfitKind?: "secrets_dir" | "needs_docker" | "other"; // Category of `misfit`. With `needs_docker`, an instance runs on a native host, and no Docker host can take its replacement.
+  misfitKind?: "secrets_dir" | "other"; // Category of `misfit`.
   unstoredSecrets?: string[]; // Secrets that the app uses but that are not in the secret store.
 }
 
@@ -964,12 +985,12 @@ export interface Applied {
   token: string; // Identifies the state that the request was compared with. Used for `expect`.
   knowsJobs: boolean; // Whether the leader supports `POST /muster/jobs`.
   hazards?: {
-    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService"; // Type of the risk.
+    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService" | "needsDocker" | "splitData" | "replacedBindMount"; // Type of the risk.
     app: string; // App ID.
     path: string; // Affected path in the container.
     message: string; // Explanation of the risk.
     needsForce: boolean; // The leader refuses the change without force=true.
-  }[]; // The ways in which the change can lose or damage data.
+  }[]; // The ways in which the change can lose or damage data, or stop a service.
   version?: string; // Version that the change created.
   deploymentId?: string; // ID of the deployment, if one was started.
   apps: AppliedApp[]; // The result for each app and pod.
@@ -1682,7 +1703,7 @@ export interface ProjectOrder {
   expect?: number; // The number that the newest release must have.
   keepImages?: boolean; // A restart does not resolve the tags again.
   dryRun?: boolean; // Check the request and report the result without changing anything.
-  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
+  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "docker-only" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
   force?: boolean; // Skip all guards, and cancel any deployment in progress.
 }
 

@@ -63,11 +63,11 @@ function State({ volume: v }: { volume: Volume }) {
   );
 }
 
-/* An empty volume that stands for a path of the host (lib/apps/backups/pins.h). */
-export const PIN = /^host-(.*-)?[0-9a-f]{8}$/;
+/* An empty volume that stands for a path of the host. A leader before 0.6.0 sends no `kind`. */
+export const isPin = (v: Volume): boolean => (v.kind === undefined ? /^host-(.*-)?[0-9a-f]{8}$/.test(v.path) : v.kind === "pin");
 
 function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
-  const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && !PIN.test(v.path) && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
+  const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && !isPin(v) && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
   const running = all.operations.filter((o) => o.instance === v.instance && o.state !== "done" && o.state !== "failed");
   const { last, trial } = saved ?? {};
   const newest = saved?.backups[0];

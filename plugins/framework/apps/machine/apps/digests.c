@@ -18,7 +18,8 @@
 
 static bool wants_digests(const struct mu_app *app)
 {
-    return app->release.is_set || plug_is_compose_service(app);
+    return app->release.is_set || plug_is_compose_service(app) ||
+           plug_omits_port_variables(app);
 }
 
 static bool has_only_tag(const struct plug_image *image)

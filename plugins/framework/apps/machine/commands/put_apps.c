@@ -6,6 +6,7 @@
 
 #include "apps/app_secrets.h"
 #include "apps/applying/manual.h"
+#include "apps/compose/derive.h"
 #include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/parse.h"
@@ -311,6 +312,7 @@ static int put_app(struct scheduler *s,
     }
     struct mu_app *app = mu_app_clone(given);
     app_pod_collect_checks(app);
+    mu_app_set_compose(app, plug_compose_admit(app, old));
     settle_owners(s, old, app);
     app->is_private = launch_network_admits(s->cfg.network, old, given);
     rc = version_check_app(s, old, app, o);
@@ -389,7 +391,7 @@ int put_apps_refuse_scaling(const char *id, struct outcome *o)
 bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app)
 {
     return old != NULL && old->instances == app->instances &&
-           mu_app_same_config(old, app) &&
+           mu_app_same_config(old, app) && !plug_compose_is_news(app, old) &&
            mu_strings_equal(&old->manual_settings, &app->manual_settings) &&
            mu_pairs_equal(&old->image_digests, &app->image_digests);
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/decimal.h"
 #include "domain/app/app.h"
@@ -182,7 +182,7 @@ static int check_homes(const struct scheduler *s,
 static bool runs_retired_owner(const struct mu_app *app)
 {
     return app != NULL && !app->holds_only && app->instances > 0 &&
-           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+           plug_is_volume_owner(app);
 }
 
 int resident_check(const struct scheduler *s,

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "apps/applying/bind_volumes.h"
+#include "apps/compose/volumes.h"
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/texts.h"
@@ -129,7 +129,7 @@ static int inherit_volumes(const struct scheduler *s,
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < ids.count; i++) {
         const char *path = ids.v[i].key, *root = mu_pairs_get(&roots, path);
-        if (mu_pairs_get(&r->restore, path) != NULL || plug_is_pin_name(path)) {
+        if (mu_pairs_get(&r->restore, path) != NULL || plug_volume_is_pin(app, path)) {
             continue;
         }
         if (old->restore.count > 0 && !restore_needs_room(old)) {
@@ -147,7 +147,7 @@ static int inherit_volumes(const struct scheduler *s,
             r->is_switched = true;
             r->is_kept = app->instances == 0;
             r->is_hidden = old->is_hidden;
-        } else if (plug_is_bind_volume(path)) {
+        } else if (plug_compose_is_bind(plug_volume_meaning(app, path).kind)) {
             rc = mu_fail(err, MU_E_CONFLICT,
                          "The restore would lose the bind mount '%s'. %s", path,
                          is_near ? "Mount it again, or delete it first."

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/compose/derive.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
@@ -188,6 +189,7 @@ static uint32_t action_kind(const struct planner_input *in, size_t change)
     }
     bool is_same = c->from->instances == c->to->instances &&
                    mu_app_same_config(c->from, c->to) &&
+                   !plug_compose_is_news(c->to, c->from) &&
                    mu_strings_equal(&c->from->manual_settings, &c->to->manual_settings);
     bool runs_jobs = c->before.since_ms != 0;
     return replaces || has_victims || runs_jobs || !is_same ? MU_ACTION_SCALE : 0;

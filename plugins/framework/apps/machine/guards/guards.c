@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "machine/guards/losses.h"
 #include "machine/guards/runtimes.h"
+#include "machine/guards/sharing.h"
 #include "machine/guards/writers.h"
 
 static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct outcome *o)
@@ -33,6 +34,7 @@ static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct o
 int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
+    sharing_record(s, p);
     if (plug_author_yields(c->principal) || c->type == MU_CMD_TASKS_KILL) {
         return 0;
     }
@@ -46,9 +48,14 @@ int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *
     if (c->force && !c->keeps_guards) {
         return 0;
     }
+    uint32_t accepted = c->accepted_hazards;
+    if ((accepted & MU_HAZARD_UNMOUNTED_VOLUME) != 0) {
+        /* Before ABI 0.13, this kind stood for the other two. */
+        accepted |= MU_HAZARD_SPLIT_DATA | MU_HAZARD_REPLACED_FOLDER;
+    }
     for (size_t i = 0; i < p->hazards.count; i++) {
         const struct mu_hazard *h = &p->hazards.v[i];
-        if (h->needs_force && (c->accepted_hazards & h->kind) == 0) {
+        if (h->needs_force && (accepted & h->kind) == 0) {
             return refuse_hazard(p, h, o);
         }
     }

@@ -8,7 +8,8 @@
 
 #include "machine/commands/proposal.h"
 
-/* Fill p->hazards. The changes must be sorted. Returns MU_E_INVALID for a refusal. */
+/* Complete the new descriptions (sharing.h), and fill p->hazards. The changes must be
+ * sorted. Returns MU_E_INVALID for a refusal. */
 MU_NODISCARD int
 guards_check(const struct scheduler *s, struct proposal *p, struct outcome *o);
 

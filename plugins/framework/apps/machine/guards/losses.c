@@ -3,11 +3,14 @@
 
 #include <string.h>
 
+#include "apps/compose/volumes.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "domain/app/app.h"
 #include "machine/deployments/changes.h"
+#include "machine/homes/fit.h"
+#include "machine/homes/homes.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 
@@ -82,6 +85,59 @@ static void add_unmounted_volume(struct proposal *p,
                                                  .text = text});
 }
 
+static bool has_volume(const struct scheduler *s, const struct plug_mount *m)
+{
+    for (const struct sched_home *h = homes_first(s, m->owner); h != NULL;
+         h = homes_next(s, h)) {
+        if (h->state != HOME_GIVEN_UP &&
+            home_find_volume(&h->resources, m->source) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The mount of `next` that would hide the data of a relative path behind a new, empty
+ * directory, or NULL. */
+static const struct plug_mount *find_empty_replacement(const struct scheduler *s,
+                                                       const struct scheduler_change *c,
+                                                       const struct plug_mount *m,
+                                                       const struct plug_mounts *next)
+{
+    if (!plug_compose_is_relative(plug_volume_meaning(c->from, m->source).kind) ||
+        !has_volume(s, m)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < next->count; i++) {
+        const struct plug_mount *other = &next->v[i];
+        if (other->kind == PLUG_MOUNT_DATA &&
+            plug_is_same_path(other->target, m->target) &&
+            plug_volume_meaning(c->to, other->source).kind == MU_COMPOSE_DATA &&
+            !has_volume(s, other)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+static void add_replaced_folder(struct proposal *p,
+                                const struct scheduler_change *c,
+                                const struct plug_mount *old,
+                                const struct plug_mount *empty)
+{
+    const char *before = plug_volume_path(c->from, old->source);
+    const char *after = plug_volume_path(c->to, empty->source);
+    mu_auto_free char *text = mu_xasprintf(
+        "%s would get the new, empty directory %s at %s, in place of the data of %s.",
+        c->app_id, after != NULL ? after : empty->source, old->target,
+        before != NULL ? before : old->source);
+    hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_REPLACED_FOLDER,
+                                                 .needs_force = true,
+                                                 .app_id = c->app_id,
+                                                 .path = old->target,
+                                                 .text = text});
+}
+
 static void find_losses_of(const struct scheduler *s,
                            struct proposal *p,
                            const struct scheduler_change *c)
@@ -103,7 +159,28 @@ static void find_losses_of(const struct scheduler *s,
             !plug_is_temporary_path(c->to, &next, m->target)) {
             add_anonymous_loss(p, c, m);
         } else if (is_running_service && is_unmounted(m, &next)) {
-            add_unmounted_volume(p, c, m);
+            const struct plug_mount *empty = find_empty_replacement(s, c, m, &next);
+            if (empty != NULL) {
+                add_replaced_folder(p, c, m, empty);
+            } else {
+                add_unmounted_volume(p, c, m);
+            }
+        }
+    }
+}
+
+/* A user who deletes an app means that. But a service may leave its file by mistake. */
+static void find_losses_of_orphan(const struct scheduler *s,
+                                  struct proposal *p,
+                                  const struct scheduler_change *c)
+{
+    if (!plug_is_compose_service(c->from) || !has_started_task(app_get(s, c->app_id))) {
+        return;
+    }
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->from);
+    for (size_t i = 0; i < mounts.count; i++) {
+        if (mounts.v[i].is_writable && mounts.v[i].kind == PLUG_MOUNT_ANONYMOUS) {
+            add_anonymous_loss(p, c, &mounts.v[i]);
         }
     }
 }
@@ -114,6 +191,9 @@ void losses_find(const struct scheduler *s, struct proposal *p)
         const struct scheduler_change *c = &p->deployment->changes[i];
         if (c->from != NULL && c->to != NULL) {
             find_losses_of(s, p, c);
+        } else if (c->from != NULL && p->command->declared.count > 0 &&
+                   !p->command->is_rollback) {
+            find_losses_of_orphan(s, p, c);
         }
     }
 }

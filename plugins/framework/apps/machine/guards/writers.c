@@ -3,158 +3,125 @@
 
 #include <string.h>
 
-#include "apps/app_borrows.h"
-#include "apps/applying/writers.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "machine/deployments/changes.h"
+#include "machine/guards/sharing.h"
+#include "machine/guards/writing.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 #include "services/traffic/role_check.h"
 
-/* A service may own a volume that only other services mount. */
-static bool is_written_data(const struct plug_mount *m)
-{
-    return plug_mount_keeps_data(m) && m->origin != PLUG_ORIGIN_VOLUME;
-}
-
-/* Would instances of the app write to this data? `app` may be NULL. */
-static bool mounts_for_writing(const struct mu_app *app, const struct plug_mount *data)
-{
-    if (app == NULL || app->holds_only) {
-        return false;
-    }
-    /* This saves listing the mounts of all services for each new volume. */
-    if (plug_mount_is_persistent(data) && strcmp(app->id, data->owner) != 0 &&
-        !plug_borrows_from(app, data->owner, data->source)) {
-        return false;
-    }
-    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
-    for (size_t i = 0; i < mounts.count; i++) {
-        if (is_written_data(&mounts.v[i]) && plug_mounts_overlap(&mounts.v[i], data)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_instances(const struct mu_app *app)
-{
-    return app != NULL && !app->holds_only && (app->instances > 0 || app->every_host);
-}
-
-static bool is_writer(const struct mu_app *app, const struct plug_mount *data)
-{
-    return has_instances(app) && mounts_for_writing(app, data);
-}
-
-static bool is_declared(const struct proposal *p, const char *id)
-{
-    return mu_map_get(&p->command->declared, id) != NULL;
-}
-
 /* ---- instances ---- */
 
-static bool is_pin_mount(const struct plug_mount *m)
+static bool is_meant_for_many(const struct scheduler_change *c,
+                              const struct plug_mount *m)
 {
-    return m->kind == PLUG_MOUNT_PIN;
-}
-
-/* In the private form, a path lacks a pin only if the file calls it `anywhere`. */
-static bool is_meant_for_many(const struct mu_app *app, const struct plug_mount *m)
-{
-    if (m->is_borrowed) {
-        return !plug_is_compose_service(app) ||
-               mu_pairs_get(&app->labels, PLUG_LABEL_WRITERS) != NULL;
+    if (plug_is_compose_service(c->to)) {
+        return sharing_allows_replicas(c->to, m);
     }
-    return m->kind == PLUG_MOUNT_HOST_PATH && plug_has_private_form(app) &&
-           !plug_has_mount(app, is_pin_mount);
+    return m->is_borrowed || (c->from->instances > 1 && writing_would(c->from, m));
 }
 
-static bool had_several_writers(const struct sched_app *a, const struct plug_mount *data)
+static void find_second_instance(const struct scheduler_change *c, struct hazards *out)
 {
-    for (size_t i = a->versions.count; i-- > 0;) {
-        if (a->versions.v[i]->instances > 1 && is_writer(a->versions.v[i], data)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void find_second_instance(const struct sched_app *a,
-                                 const struct mu_app *next,
-                                 struct hazards *out)
-{
-    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(next);
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct plug_mount *m = &mounts.v[i];
-        if (!is_written_data(m) || !m->is_shared || is_meant_for_many(next, m) ||
-            had_several_writers(a, m)) {
+        if (!writing_is_data(m) || !m->is_shared || is_meant_for_many(c, m)) {
             continue;
         }
-        bool is_service = plug_is_compose_service(next);
+        bool is_service = plug_is_compose_service(c->to);
         mu_auto_free char *text = mu_xasprintf(
             "A second instance of %s could write to the same data at %s, which destroys "
             "most databases.%s",
-            a->id, m->target,
+            c->app_id, m->target,
             is_service
                 ? " If that is safe, state 'replicas' or ':ro' in the Compose file."
                 : "");
         hazards_add(out, &(struct mu_hazard){.kind = MU_HAZARD_SECOND_INSTANCE,
                                              .needs_force = is_service,
-                                             .app_id = a->id,
+                                             .app_id = c->app_id,
                                              .path = m->target,
                                              .text = text});
         return;
     }
 }
 
-/* Under Docker Compose, replicas share all volumes except the anonymous ones. */
-static bool is_split_by_scaling(const struct plug_mount *m)
-{
-    const char *anonymous = PLUG_ANONYMOUS_VOLUME "-";
-    return m->kind == PLUG_MOUNT_DATA && is_written_data(m) && !m->is_shared &&
-           strncmp(m->source, anonymous, strlen(anonymous)) != 0;
-}
-
-static void
-find_split_data(const struct sched_app *a, const struct mu_app *next, struct hazards *out)
-{
-    /* With a role check, the instances replicate, and clients reach only the primary. */
-    if (!plug_is_compose_service(next) || plug_has_role_check(next)) {
-        return;
-    }
-    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(next);
-    for (size_t i = 0; i < mounts.count; i++) {
-        const struct plug_mount *m = &mounts.v[i];
-        if (!is_split_by_scaling(m) || !mounts_for_writing(a->def, m) ||
-            (a->def->instances == 0 && had_several_writers(a, m))) {
-            continue;
-        }
-        mu_auto_free char *text =
-            mu_xasprintf("A second replica of %s would get half of the clients, but an "
-                         "empty volume at %s.",
-                         a->id, m->target);
-        hazards_add(out, &(struct mu_hazard){.kind = MU_HAZARD_UNMOUNTED_VOLUME,
-                                             .needs_force = true,
-                                             .app_id = a->id,
-                                             .path = m->target,
-                                             .text = text});
-        return;
-    }
-}
-
-static bool has_one_home(const struct scheduler *s, const char *id)
+static size_t count_homes(const struct scheduler *s, const char *id)
 {
     size_t count = 0;
     for (const struct sched_home *h = homes_first(s, id); h != NULL;
          h = homes_next(s, h)) {
         count += h->state != HOME_GIVEN_UP;
     }
-    return count == 1;
+    return count;
+}
+
+/* Under Docker Compose, replicas share their volumes. Returns whether it has found one
+ * that they would not share here. */
+static bool find_split_volume(const struct scheduler_change *c, struct hazards *out)
+{
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        if (m->kind != PLUG_MOUNT_DATA || !writing_is_data(m) || m->is_shared ||
+            sharing_allows_replicas(c->to, m) || !writing_would(c->from, m)) {
+            continue;
+        }
+        mu_auto_free char *text = mu_xasprintf(
+            "A second replica of %s would get half of the clients, but an empty volume "
+            "at "
+            "%s.%s",
+            c->app_id, m->target,
+            plug_has_private_form(c->to)
+                ? " If that is intended, set 'shared: false' for the path under "
+                  "'x-muster.mounts'."
+                : "");
+        hazards_add(out, &(struct mu_hazard){.kind = MU_HAZARD_SPLIT_DATA,
+                                             .needs_force = true,
+                                             .app_id = c->app_id,
+                                             .path = m->target,
+                                             .text = text});
+        return true;
+    }
+    return false;
+}
+
+static void find_split_data(const struct scheduler *s,
+                            struct proposal *p,
+                            const struct scheduler_change *c)
+{
+    uint32_t before = c->from != NULL ? c->from->instances : 0;
+    /* With a role check, the instances replicate, and clients reach only the primary. */
+    if (c->to->instances <= before || c->to->disk_count == 0 || c->to->holds_only ||
+        plug_has_role_check(c->to)) {
+        return;
+    }
+    size_t homes = count_homes(s, c->app_id);
+    if (plug_is_compose_service(c->to) && c->from != NULL && before <= 1 && homes == 1 &&
+        find_split_volume(c, &p->hazards)) {
+        return;
+    }
+    /* A file that creates an app states what it wants. */
+    if (c->from == NULL && writing_is_declared(p, c->app_id)) {
+        return;
+    }
+    mu_auto_free char *text = mu_xasprintf(
+        "More instances of %s mean new, empty volumes. Instances share no data, and "
+        "clients "
+        "may reach any of them.%s",
+        c->app_id,
+        homes > before
+            ? " An instance that was scaled down earlier gets its own old volumes again."
+            : "");
+    hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_SPLIT_DATA,
+                                                 .app_id = c->app_id,
+                                                 .path = "",
+                                                 .text = text});
 }
 
 void writers_find_instances(const struct scheduler *s, struct proposal *p)
@@ -163,19 +130,13 @@ void writers_find_instances(const struct scheduler *s, struct proposal *p)
     bool may_share = (p->command->accepted_hazards & MU_HAZARD_SECOND_INSTANCE) != 0;
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (c->from == NULL || c->to == NULL || c->to->instances <= 1 ||
-            c->to->every_host) {
+        if (c->to == NULL || c->to->instances <= 1 || c->to->every_host) {
             continue;
         }
-        if (!may_share) {
-            find_second_instance(app_get(s, c->app_id), c->to, &p->hazards);
+        if (!may_share && c->from != NULL && c->from != c->to) {
+            find_second_instance(c, &p->hazards);
         }
-        /* Only the CLI knows whether a file asks for separate volumes (losses.c there).
-         */
-        if (!is_declared(p, c->app_id) && c->from->instances <= 1 &&
-            has_one_home(s, c->app_id)) {
-            find_split_data(app_get(s, c->app_id), c->to, &p->hazards);
-        }
+        find_split_data(s, p, c);
     }
 }
 
@@ -184,79 +145,43 @@ void writers_find_instances(const struct scheduler *s, struct proposal *p)
 /* A service that gets a writable mount, or that starts with one. */
 struct newcomer {
     const struct scheduler_change *change;
-    const struct sched_app *app; /* NULL: it is new */
     const struct plug_mount *data;
     const struct deployment *undone; /* by the command; NULL: none */
 };
 
-static int64_t replaced_at_ms(const struct sched_app *a, size_t index)
-{
-    return index + 1 < a->versions.count ? a->versions.v[index + 1]->version_ms
-                                         : INT64_MAX;
-}
-
-/* Do these two versions show that the services may share the data? */
-static bool shows_sharing(const struct newcomer *n,
-                          size_t own,
-                          const struct sched_app *other,
-                          size_t theirs)
-{
-    const struct mu_app *a = n->app->versions.v[own], *b = other->versions.v[theirs];
-    if (b->version_ms >= replaced_at_ms(n->app, own) ||
-        a->version_ms >= replaced_at_ms(other, theirs) ||
-        !mounts_for_writing(a, n->data) || !mounts_for_writing(b, n->data)) {
-        return false;
-    }
-    if (has_instances(a)) {
-        return has_instances(b);
-    }
-    /* A file may declare a service with 0 replicas. It has passed this guard if it came
-     * with the other service, or while that one was writing. */
-    bool is_first = own == 0 && n->app->releases.v[0].number <= 1;
-    return is_first && (b->version_ms == a->version_ms ||
-                        (b->version_ms < a->version_ms && has_instances(b)));
-}
-
-/* A deleted app has no versions, but the deployment that has deleted it knows the last.
- */
+/* A deleted service has recorded nothing, but the deployment that has deleted it knows
+ * what ran before. */
 static bool returns_to_sharing(const struct newcomer *n, const struct sched_app *other)
 {
     const struct deployment *d = n->undone;
     if (d == NULL) {
         return false;
     }
-    size_t at = changes_find(d->changes, d->change_count, n->change->app_id);
-    if (at == d->change_count || !is_writer(d->changes[at].from, n->data)) {
+    size_t own = changes_find(d->changes, d->change_count, n->change->app_id);
+    size_t theirs = changes_find(d->changes, d->change_count, other->id);
+    if (own == d->change_count || !writing_does(d->changes[own].from, n->data)) {
         return false;
     }
-    for (size_t i = other->versions.count; i-- > 0;) {
-        if (other->versions.v[i]->version_ms < d->version_ms) {
-            return is_writer(other->versions.v[i], n->data);
-        }
+    if (theirs < d->change_count) {
+        return writing_does(d->changes[theirs].from, n->data);
     }
-    return false;
+    return writing_does(other->def, n->data) && other->def->version_ms < d->version_ms;
 }
 
-static bool has_shared_before(const struct newcomer *n, const struct sched_app *other)
+/* `writer` is a definition of `other`. */
+static bool may_write_beside(const struct newcomer *n,
+                             const struct sched_app *other,
+                             const struct mu_app *writer)
 {
-    if (returns_to_sharing(n, other)) {
-        return true;
-    }
-    for (size_t i = n->app != NULL ? n->app->versions.count : 0; i-- > 0;) {
-        for (size_t k = other->versions.count; k-- > 0;) {
-            if (shows_sharing(n, i, other, k)) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return sharing_allows_both(n->change->to, writer, n->data) ||
+           returns_to_sharing(n, other);
 }
 
 /* Tasks go on writing for a while after their app has stopped or changed. */
 static const struct mu_app *find_writing_version(const struct sched_app *a,
                                                  const struct plug_mount *data)
 {
-    if (is_writer(a->def, data)) {
+    if (writing_does(a->def, data)) {
         return a->def;
     }
     const struct mu_app *seen = NULL;
@@ -266,7 +191,7 @@ static const struct mu_app *find_writing_version(const struct sched_app *a,
             continue;
         }
         seen = t->def;
-        if (mounts_for_writing(t->def, data)) {
+        if (writing_would(t->def, data)) {
             return t->def;
         }
     }
@@ -283,7 +208,7 @@ bool writers_conflict(const struct mu_app *app, const struct mu_app *other)
 {
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
     for (size_t i = 0; needs_data_alone(other) && i < mounts.count; i++) {
-        if (is_written_data(&mounts.v[i]) && mounts_for_writing(other, &mounts.v[i])) {
+        if (writing_is_data(&mounts.v[i]) && writing_would(other, &mounts.v[i])) {
             return true;
         }
     }
@@ -294,35 +219,32 @@ static bool is_rival(const struct proposal *p,
                      const struct newcomer *n,
                      const struct sched_app *other)
 {
-    const struct deployment *d = p->deployment;
-    size_t at = changes_find(d->changes, d->change_count, other->id);
-    const struct mu_app *next = at < d->change_count ? d->changes[at].to : other->def;
-    if (is_writer(next, n->data)) {
-        bool are_declared =
-            is_declared(p, n->change->app_id) && is_declared(p, other->id);
-        return needs_data_alone(next) && !are_declared && !has_shared_before(n, other);
+    const struct mu_app *next = writing_next(p, other);
+    if (writing_does(next, n->data)) {
+        bool are_declared = writing_is_declared(p, n->change->app_id) &&
+                            writing_is_declared(p, other->id);
+        return needs_data_alone(next) && !are_declared &&
+               !may_write_beside(n, other, next);
     }
-    if (!has_instances(n->change->to) ||
-        !needs_data_alone(find_writing_version(other, n->data))) {
+    const struct mu_app *writer = find_writing_version(other, n->data);
+    if (!writing_has_instances(n->change->to) || !needs_data_alone(writer)) {
         return false;
     }
     /* The data changes hands. A deployment and its rollback keep the two apart only if
      * one stops altogether, and the other one has not been running (planner.h). */
+    const struct deployment *d = p->deployment;
     bool is_ordered =
-        at < d->change_count && !has_instances(next) && !has_instances(n->change->from);
-    return !is_ordered && !has_shared_before(n, other);
+        changes_find(d->changes, d->change_count, other->id) < d->change_count &&
+        !writing_has_instances(next) && !writing_has_instances(n->change->from);
+    return !is_ordered && !may_write_beside(n, other, writer);
 }
 
 static const struct sched_app *
 find_rival(const struct scheduler *s, const struct proposal *p, const struct newcomer *n)
 {
-    const char *id = n->change->app_id;
-    size_t len = (size_t)(strrchr(id, '/') + 1 - id);
-    mu_auto_free char *group = mu_xstrndup(id, len);
-    for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->apps, group);
-         e != NULL && strncmp(e->key, group, len) == 0; e = e->next) {
-        if (strchr(e->key + len, '/') == NULL && e->value != n->app &&
-            is_rival(p, n, e->value)) {
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, n->change->app_id, e)) != NULL;) {
+        if (is_rival(p, n, e->value)) {
             return e->value;
         }
     }
@@ -334,7 +256,7 @@ add_rival(struct proposal *p, const struct newcomer *n, const struct sched_app *
 {
     const char *id = n->change->app_id;
     mu_auto_free char *advice =
-        has_instances(rival->def)
+        writing_has_instances(rival->def)
             ? mu_xasprintf(
                   "If the data moves, first run 'muster app scale %s 0'. To share "
                   "it, deploy one Compose file in which both mount it.",
@@ -364,12 +286,11 @@ static void find_second_service(const struct scheduler *s,
     const struct deployment *undone = p->command->type == MU_CMD_DEPLOYMENT_STOP
                                           ? deployment_get(s, p->command->ids.v[0])
                                           : NULL;
-    bool starts = has_instances(c->to) && !has_instances(c->from);
+    bool starts = writing_has_instances(c->to) && !writing_has_instances(c->from);
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
-        const struct newcomer n = {c, app_get(s, c->app_id), &mounts.v[i], undone};
-        if (!is_written_data(n.data) ||
-            (!starts && mounts_for_writing(c->from, n.data))) {
+        const struct newcomer n = {c, &mounts.v[i], undone};
+        if (!writing_is_data(n.data) || (!starts && writing_would(c->from, n.data))) {
             continue;
         }
         const struct sched_app *rival = find_rival(s, p, &n);

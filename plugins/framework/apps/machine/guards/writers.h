@@ -2,7 +2,7 @@
  * destroys most databases.
  *
  * Sharing is intended if one file declares it: the command then names the file's
- * services. Other commands may only return to sharing that the kept versions show.
+ * services. Other commands may only return to sharing that a description records.
  * Services of different projects are not compared, because they can share data only by
  * naming it. The searches append to p->hazards. */
 #ifndef MU_APPS_MACHINE_GUARDS_WRITERS_H

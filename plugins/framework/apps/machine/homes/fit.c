@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
 #include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -277,8 +276,7 @@ static void fit_ports(struct fitting *f, const struct kind *k)
 
 bool home_is_of_compose(const struct mu_app *app)
 {
-    return plug_is_compose_service(app) ||
-           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+    return plug_is_of_compose(app);
 }
 
 /* Return the role of the new volume v on `disk`. Its reservation and the form of its id

@@ -7,7 +7,7 @@ import type { BackupList, SavedInstance, Volume } from "../../data/types";
 import { Age, Card, Status } from "../../parts/basics";
 import { ChangeDialog, useDialog } from "../../parts/dialog";
 import { For } from "../../parts/role";
-import { PIN } from "../../parts/volumes";
+import { isPin } from "../../parts/volumes";
 import { count, moment, nameOf, sentence, size } from "../../text/format";
 import { RestoreBackup, SetUpBackups } from "./dialogs";
 
@@ -83,7 +83,7 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
   const { dialog, open, close } = useDialog();
   const mayRestore = useRole("operator", id);
   useBrisk(data?.operations.some(isRunning) ?? false);
-  const owners = new Set(volumes.flatMap((v) => (v.app !== undefined && ["used", "waiting", "held", "idle"].includes(v.state) && !PIN.test(v.path) ? [v.app] : [])));
+  const owners = new Set(volumes.flatMap((v) => (v.app !== undefined && ["used", "waiting", "held", "idle"].includes(v.state) && !isPin(v) ? [v.app] : [])));
   if (data === undefined) {
     return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "Backups are not enabled. The masters run with --no-backups, or need an upgrade." : error.message}</p>;
   }

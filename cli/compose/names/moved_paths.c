@@ -1,0 +1,214 @@
+/* See moved_paths.h. */
+#include "cli/compose/names/moved_paths.h"
+
+#include <string.h>
+
+#include "apps/compose/conventions.h"
+#include "cli/compose/description.h"
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/described.h"
+#include "cli/fields.h"
+
+const char *cmp_path_key(struct cmp_run *r, const char *base, const char *path)
+{
+    const char *up = "";
+    char *above = mu_arena_strdup(&r->arena, strcmp(base, "/") == 0 ? "" : base);
+    while (!cmp_lies_in(path, above)) {
+        *strrchr(above, '/') = '\0';
+        up = mu_arena_printf(&r->arena, "/..%s", up);
+    }
+    return mu_arena_printf(&r->arena, "%s%s", up[0] != '\0' ? up + 1 : ".",
+                           path + strlen(above));
+}
+
+static const char *first_name_of(struct cmp_run *r, const char *key, bool is_file)
+{
+    return cmp_store_name(r, is_file ? PLUG_NAME_OF_FILE : PLUG_NAME_OF_DIRECTORY, key);
+}
+
+/* Keys have dots, so they are no paths for cmp_text(). */
+static const char *text_for_key(const struct cmp_node *map, const char *key)
+{
+    const struct cmp_node *n = cmp_member(map, key);
+    return n != NULL ? n->text : NULL;
+}
+
+/* Does a path of the file, other than `key`, have this volume? */
+static bool
+is_taken(const struct cmp_moved_paths *moved, const char *volume, const char *key)
+{
+    CMP_EACH(n, moved->volumes)
+    {
+        if (strcmp(n->text, volume) == 0 && strcmp(n->key, key) != 0 &&
+            cmp_member(moved->mounted, n->key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *cmp_moved_paths_volume(const struct cmp_moved_paths *moved,
+                                   struct cmp_run *r,
+                                   const char *key,
+                                   bool is_file)
+{
+    const char *name = text_for_key(moved->volumes, key);
+    if (name != NULL &&
+        plug_has_made_name(name, is_file ? PLUG_NAME_OF_FILE : PLUG_NAME_OF_DIRECTORY)) {
+        return name;
+    }
+    name = first_name_of(r, key, is_file);
+    for (unsigned n = 2; is_taken(moved, name, key); n++) {
+        name = first_name_of(r, mu_arena_printf(&r->arena, "%s %u", key, n), is_file);
+    }
+    return name;
+}
+
+/* ---- the search ---- */
+
+struct move_search {
+    struct cmp_apps *all;
+    struct cmp_moved_paths *moved;
+    const char *directory; /* the project's; NULL: not known */
+};
+
+typedef void (*stored_path_cb)(const struct move_search *s,
+                               const json_t *app,
+                               const json_t *mount);
+
+static void each_stored_path(const struct move_search *s, stored_path_cb cb)
+{
+    size_t i, k;
+    const json_t *app, *mount;
+    json_array_foreach (s->all->cluster->apps, i, app) {
+        json_array_foreach (json_object_get(cli_description(app), "mounts"), k, mount) {
+            if (plug_compose_is_relative(cli_mount_kind(mount)) &&
+                cli_text(mount, "source")[0] != '\0' &&
+                cli_text(mount, "volume")[0] != '\0') {
+                cb(s, app, mount);
+            }
+        }
+    }
+}
+
+/* The first claim of a path or a volume wins. */
+static void
+claim_volume(const struct move_search *s, const char *key, const json_t *mount)
+{
+    struct cmp_run *r = s->all->r;
+    const char *volume = cli_text(mount, "volume"), *former = cli_text(mount, "source");
+    if (cmp_member(s->moved->volumes, key) != NULL || is_taken(s->moved, volume, key)) {
+        return;
+    }
+    key = mu_arena_strdup(&r->arena, key);
+    cmp_put_text(r, s->moved->volumes, key, mu_arena_strdup(&r->arena, volume));
+    if (strcmp(key, former) != 0) {
+        cmp_put_text(r, s->moved->former, key, mu_arena_strdup(&r->arena, former));
+        cmp_note(s->all, json_sprintf("%s keeps the data of %s.", key, former));
+    }
+}
+
+/* The key that the stored path has from the project's present directory. */
+static const char *
+present_key(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    /* Paths may lead out of the repository, so it gets some directories above it. */
+    static const char top[] = "/1/2/3/4/5/6/7/8";
+    struct cmp_run *r = s->all->r;
+    const char *key = cli_text(mount, "source");
+    const char *directory = cli_text(cli_description(app), "directory");
+    if (s->directory == NULL || directory[0] == '\0' || key[0] == '~' ||
+        strcmp(directory, s->directory) == 0) {
+        return key;
+    }
+    return cmp_path_key(
+        r, cmp_absolute(r, mu_arena_printf(&r->arena, "%s/%s", top, s->directory)),
+        cmp_absolute(r, mu_arena_printf(&r->arena, "%s/%s/%s", top, directory, key)));
+}
+
+static void
+claim_unmoved(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    const char *key = cli_text(mount, "source");
+    if (strcmp(present_key(s, app, mount), key) == 0) {
+        claim_volume(s, key, mount);
+    }
+}
+
+static void
+claim_moved(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    const char *key = present_key(s, app, mount);
+    if (cmp_member(s->moved->mounted, key) != NULL) {
+        claim_volume(s, key, mount);
+    }
+}
+
+/* The directory may have moved together with the Compose file. */
+static void
+claim_by_key(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    (void)app;
+    claim_volume(s, cli_text(mount, "source"), mount);
+}
+
+/* A single file lies in its volume under its own name, so that name must stay. */
+static bool has_whole_volume(const json_t *app, const json_t *mount, const char *key)
+{
+    const char *volume = cli_text(mount, "volume"), *slash = strrchr(key, '/');
+    const char *path =
+        cli_text(cmp_stored_volume(app, cli_text(mount, "target")), "hostPath");
+    if (!cmp_lies_in(path, volume)) {
+        return false;
+    }
+    const char *below = path + strlen(volume);
+    return plug_has_made_name(volume, PLUG_NAME_OF_FILE)
+               ? slash != NULL && strcmp(below, slash) == 0
+               : strcmp(below, "/.") == 0;
+}
+
+static void
+claim_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    struct cmp_apps *all = s->all;
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        CMP_EACH(entry, cli_is(app, "id", a->id) ? cmp_get(a->service, "volumes") : NULL)
+        {
+            const char *key = cmp_text(entry, "path_key", NULL);
+            if (key != NULL &&
+                cli_is(mount, "target",
+                       cmp_absolute(all->r, cmp_text(entry, "target", "/"))) &&
+                has_whole_volume(app, mount, key)) {
+                claim_volume(s, key, mount);
+            }
+        }
+    }
+}
+
+void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
+{
+    struct cmp_run *r = all->r;
+    *out = (struct cmp_moved_paths){cmp_new(r, CLI_NODE_MAP, all->root),
+                                    cmp_new(r, CLI_NODE_MAP, all->root),
+                                    cmp_new(r, CLI_NODE_MAP, all->root)};
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        CMP_EACH(entry, cmp_get(a->service, "volumes"))
+        {
+            const char *key = cmp_text(entry, "path_key", NULL);
+            if (key != NULL) {
+                cmp_put_text(r, out->mounted, key, "");
+            }
+        }
+    }
+    /* Without a stored description, the next deploy would not find the volume again. */
+    bool may_move = cmp_description_is_stored(all->cluster);
+    const struct move_search s = {all, out,
+                                  may_move ? cmp_description_directory(all) : NULL};
+    each_stored_path(&s, claim_unmoved);
+    each_stored_path(&s, claim_moved);
+    each_stored_path(&s, claim_by_key);
+    if (may_move && all->keeps_mount_data) {
+        each_stored_path(&s, claim_replaced);
+    }
+}

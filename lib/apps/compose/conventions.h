@@ -1,0 +1,56 @@
+/* The labels, names and sizes with which versions before 0.6.0 describe a Compose
+ * project.
+ *
+ * The CLI still writes them, for older hosts. Only the files of this directory read them,
+ * and only for what no description states. Lint enforces that. Pure. */
+#ifndef PLUG_COMPOSE_CONVENTIONS_H
+#define PLUG_COMPOSE_CONVENTIONS_H
+
+#include <string.h>
+
+#include <muster/app.h>
+
+/* With the value "false", a task gets no HOST and no port variables. Each service has
+ * this label, but it is documented, so other apps may have it too. */
+#define PLUG_LABEL_PORT_VARIABLES "MUSTER_PORT_VARIABLES"
+/* Marks a service in the private form. */
+#define PLUG_LABEL_PRIVATE "MUSTER_COMPOSE_PRIVATE"
+/* Marks an app that only owns volumes. */
+#define PLUG_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
+/* Marks a service whose file lets several instances write to the volumes that it borrows.
+ */
+#define PLUG_LABEL_WRITERS "MUSTER_COMPOSE_WRITERS"
+/* The Compose name of the project of an app that only owns volumes. */
+#define PLUG_LABEL_PROJECT "MUSTER_COMPOSE_PROJECT"
+/* Begins a label whose value is the kind of a relative path, a blank and the path. */
+#define PLUG_LABEL_PATH "MUSTER_COMPOSE_PATH_"
+/* This and the name of a persistent volume make a label of its owner. The value is the
+ * volume's key in the Compose file, a blank, and the name that Docker Compose gives it.
+ * Without the label, the key is the persistent volume's name. */
+#define PLUG_LABEL_VOLUME "MUSTER_COMPOSE_VOLUME_"
+
+/* The first words of the names that cmp_store_name() makes: "WORD-TEXT-CHECKSUM". */
+#define PLUG_NAME_OF_ANONYMOUS "at"
+#define PLUG_NAME_OF_PIN "host"
+#define PLUG_NAME_OF_DIRECTORY "dir"
+#define PLUG_NAME_OF_FILE "file"
+
+enum { PLUG_PIN_MB = 2 };
+
+static inline bool plug_has_label_of_service(const struct mu_pairs *labels)
+{
+    const char *value = mu_pairs_get(labels, PLUG_LABEL_PORT_VARIABLES);
+    return value != NULL && strcmp(value, "false") == 0;
+}
+
+static inline bool plug_has_made_name(const char *volume, const char *word)
+{
+    size_t len = strlen(word);
+    if (strncmp(volume, word, len) != 0 || volume[len] != '-') {
+        return false;
+    }
+    const char *checksum = strrchr(volume, '-') + 1;
+    return strlen(checksum) == 8 && strspn(checksum, "0123456789abcdef") == 8;
+}
+
+#endif

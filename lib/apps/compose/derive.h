@@ -1,0 +1,33 @@
+/* Makes the description of a Compose service (<muster/compose.h>) for a definition that
+ * lacks one, and keeps a description in step with a definition that was edited. Pure. */
+#ifndef PLUG_COMPOSE_DERIVE_H
+#define PLUG_COMPOSE_DERIVE_H
+
+#include <muster/compose.h>
+
+#include "apps/mounts/mounts.h"
+
+/* Describe `app`, which replaces `earlier`. That may be NULL. The result has one entry
+ * for each of the app's mounts. Its facts come from the app's own description, or else
+ * from that of `earlier`, or else from the conventions of older versions.
+ *
+ * The caller owns the result. It is NULL for an app without a sign of Compose. */
+struct mu_compose *plug_compose_derive(const struct mu_app *app,
+                                       const struct mu_app *earlier);
+
+/* Like plug_compose_derive(), for a definition that a client sends now. The documented
+ * label alone does not make that a service, unless `earlier` is one. */
+struct mu_compose *plug_compose_admit(const struct mu_app *app,
+                                      const struct mu_app *earlier);
+
+/* Must `app` be stored for its description alone? A derived one can be made again. */
+bool plug_compose_is_news(const struct mu_app *app, const struct mu_app *stored);
+
+/* The entry for one of an app's mounts, or NULL. `c` may be NULL. */
+struct mu_compose_mount *plug_compose_entry(const struct mu_compose *c,
+                                            const struct plug_mount *m);
+
+/* Make the copy of a service an app that only owns its volumes. */
+void plug_compose_retire(struct mu_app *app);
+
+#endif

@@ -1,0 +1,165 @@
+/* See sharing.h. */
+#include "machine/guards/sharing.h"
+
+#include <string.h>
+
+#include "apps/compose/derive.h"
+#include "apps/compose_service.h"
+#include "machine/guards/undescribed.h"
+#include "machine/guards/writing.h"
+
+static const char *name_in_group(const char *id)
+{
+    return strrchr(id, '/') + 1;
+}
+
+static bool has_writer(const struct mu_compose_mount *e, const char *name)
+{
+    for (size_t i = 0; e != NULL && i < e->writers.count; i++) {
+        if (strcmp(e->writers.v[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_writer(struct mu_compose_mount *e, const char *name)
+{
+    if (!has_writer(e, name)) {
+        mu_strings_add(&e->writers, name);
+    }
+}
+
+/* ---- recording ---- */
+
+/* One mount of a new definition. */
+struct shared_mount {
+    const struct scheduler_change *change;
+    const struct sched_app *app; /* NULL: it is new */
+    const struct plug_mount *data;
+    struct mu_compose_mount *entry;
+    const struct mu_compose_mount *before; /* in the present description, or NULL */
+};
+
+static void record_replicas(const struct shared_mount *m)
+{
+    const struct mu_app *from = m->change->from;
+    if (m->entry->sharing != MU_COMPOSE_SINGLE || from == NULL) {
+        return;
+    }
+    bool had_replicas = (from->instances > 1 && writing_would(from, m->data)) ||
+                        undescribed_had_replicas(m->app, m->data);
+    if (m->before != NULL && m->before->sharing == MU_COMPOSE_SHARED) {
+        had_replicas = true;
+    }
+    /* Replicas with their own volumes find them again. But one of them may have had no
+     * host yet, and that must not block the start after a stop. */
+    bool stops_or_starts = m->change->to->instances == 0 || from->instances == 0;
+    if (had_replicas && m->data->is_shared) {
+        m->entry->sharing = MU_COMPOSE_SHARED;
+    } else if (had_replicas && stops_or_starts &&
+               m->entry->kind != MU_COMPOSE_ANONYMOUS) {
+        m->entry->sharing = MU_COMPOSE_SEPARATE;
+    }
+}
+
+static void record_writers(const struct scheduler *s,
+                           const struct proposal *p,
+                           const struct shared_mount *m)
+{
+    const char *id = m->change->app_id;
+    for (size_t i = 0; m->before != NULL && i < m->before->writers.count; i++) {
+        add_writer(m->entry, m->before->writers.v[i]);
+    }
+    bool writes_now = writing_does(m->change->from, m->data);
+    bool is_declared = writing_is_declared(p, id);
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, id, e)) != NULL;) {
+        const struct sched_app *other = e->value;
+        bool is_in_same_file = is_declared && writing_is_declared(p, other->id) &&
+                               writing_would(writing_next(p, other), m->data);
+        if (is_in_same_file || (writes_now && writing_does(other->def, m->data)) ||
+            (m->app != NULL && undescribed_have_shared(m->app, other, m->data))) {
+            add_writer(m->entry, name_in_group(other->id));
+        }
+    }
+    /* The scheduler's table lacks the services that the same file creates. */
+    for (size_t i = 0; is_declared && i < p->deployment->change_count; i++) {
+        const struct scheduler_change *c = &p->deployment->changes[i];
+        size_t group_len = (size_t)(name_in_group(id) - id);
+        if (c->from == NULL && c != m->change && strncmp(c->app_id, id, group_len) == 0 &&
+            name_in_group(c->app_id) == c->app_id + group_len &&
+            writing_would(c->to, m->data)) {
+            add_writer(m->entry, name_in_group(c->app_id));
+        }
+    }
+}
+
+static void record_change(const struct scheduler *s,
+                          const struct proposal *p,
+                          const struct scheduler_change *c)
+{
+    struct mu_compose *next = plug_compose_derive(c->to, c->from);
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *data = &mounts.v[i];
+        const struct shared_mount m = {
+            c, app_get(s, c->app_id), data, plug_compose_entry(next, data),
+            c->from != NULL ? plug_compose_entry(c->from->compose, data) : NULL};
+        if (writing_is_data(data) && m.entry != NULL) {
+            record_replicas(&m);
+            record_writers(s, p, &m);
+        }
+    }
+    /* This proposal has made the definition, and nobody else has seen it yet. */
+    mu_app_set_compose((struct mu_app *)(uintptr_t)c->to, next);
+}
+
+void sharing_record(const struct scheduler *s, struct proposal *p)
+{
+    for (size_t i = 0; i < p->deployment->change_count; i++) {
+        const struct scheduler_change *c = &p->deployment->changes[i];
+        if (c->to == NULL || c->to == c->from || !plug_is_compose_service(c->to)) {
+            continue;
+        }
+        bool is_from_file = writing_is_declared(p, c->app_id) && c->to->compose != NULL &&
+                            !c->to->compose->is_derived;
+        if (!is_from_file) {
+            record_change(s, p, c);
+        }
+    }
+}
+
+/* ---- questions ---- */
+
+bool sharing_allows_replicas(const struct mu_app *app, const struct plug_mount *data)
+{
+    const struct mu_compose_mount *e = plug_compose_entry(app->compose, data);
+    if (e == NULL) {
+        return false;
+    }
+    return data->is_shared
+               ? e->sharing == MU_COMPOSE_SHARED || e->sharing == MU_COMPOSE_ANYWHERE
+               : e->sharing == MU_COMPOSE_SEPARATE || e->kind == MU_COMPOSE_ANONYMOUS;
+}
+
+static bool
+names_writer(const struct mu_app *app, const char *id, const struct plug_mount *data)
+{
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
+    for (size_t i = 0; i < mounts.count; i++) {
+        if (plug_mounts_overlap(&mounts.v[i], data) &&
+            has_writer(plug_compose_entry(app->compose, &mounts.v[i]),
+                       name_in_group(id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sharing_allows_both(const struct mu_app *app,
+                         const struct mu_app *other,
+                         const struct plug_mount *data)
+{
+    return names_writer(app, other->id, data) || names_writer(other, app->id, data);
+}
