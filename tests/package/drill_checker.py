@@ -199,8 +199,9 @@ def addresses_of(running):
 
 def leftovers_on(site, host, running):
     here = sum(one.host == host.name for one in running)
+    # Rules that do nothing are markers, and differ only in their priority.
     looks = {"containers": "docker ps -a --format '{{.Names}} {{.Status}}'", "links": "ip -o link | grep -o ' mu-[^:@]*@' || true",
-             "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | cut -f2",
+             "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | sed '/ nop /!s/.*\\t//'",
              "images": "docker images -q --no-trunc", "helpers": "ps -o pid=,args= -C restic,rsync,lego,ssh || true",
              "daemons": COUNT_DESCRIPTORS}
     if is_native(host):

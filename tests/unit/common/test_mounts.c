@@ -8,7 +8,7 @@
 
 #include "apps/app_failover.h"
 #include "apps/backups/gaps.h"
-#include "apps/mounts/labels.h"
+#include "apps/compose/conventions.h"
 #include "apps/mounts/mounts.h"
 #include "base/hash.h"
 #include "codec_field.h"
