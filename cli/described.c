@@ -2,7 +2,6 @@
 #include "cli/described.h"
 
 #include "apps/compose/conventions.h"
-#include "apps/compose/volumes.h"
 #include "cli/fields.h"
 
 const json_t *cli_description(const json_t *definition)
@@ -57,7 +56,7 @@ uint32_t cli_volume_kind(const json_t *definition, const char *volume)
 {
     const json_t *mount = cli_find(json_object_get(cli_description(definition), "mounts"),
                                    "volume", volume);
-    return mount != NULL ? cli_mount_kind(mount) : plug_volume_meaning(NULL, volume).kind;
+    return mount != NULL ? cli_mount_kind(mount) : plug_kind_of_made_name(volume);
 }
 
 uint32_t cli_volume_row_kind(const json_t *row)

@@ -73,6 +73,12 @@ static void append_names(struct mu_buf *out, const json_t *list)
     }
 }
 
+bool cli_diff_only_records(const json_t *app)
+{
+    return json_is_true(json_object_get(app, "onlyDefaults")) &&
+           json_array_size(json_object_get(app, "changes")) == 0;
+}
+
 const char *cli_diff_missing_secret(const json_t *app)
 {
     bool lacks_dir = json_object_get(app, "misfitKind") != NULL
@@ -135,12 +141,10 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
          json_object_get(app, "runsAgain") != NULL)) {
         return;
     }
-    if (json_is_true(json_object_get(app, "onlyDefaults")) &&
-        json_array_size(changes) == 0) {
-        cli_say(
-            s,
-            "record which backups and domains of %s the file sets (restarts 0 instances)",
-            id);
+    if (cli_diff_only_records(app)) {
+        if (!s->is_brief) {
+            cli_say(s, "record what the file says about %s (restarts 0 instances)", id);
+        }
         return;
     }
     append_names(&names, is_brief ? changes : tasks);

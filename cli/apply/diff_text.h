@@ -23,5 +23,7 @@ const json_t *cli_diff_app_with_job(const json_t *apps, const char *id);
 const char *cli_diff_missing_secret(const json_t *app);
 /* Name the apps or jobs that the files lack and that stay, on standard error. */
 void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff);
+/* Does this row only store a description, or who owns a setting? */
+bool cli_diff_only_records(const json_t *app);
 
 #endif

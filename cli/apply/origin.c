@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "cli/apply/applying.h"
+#include "cli/apply/diff_text.h"
 #include "cli/apply/origin_rules.h"
 #include "cli/checkout.h"
 #include "cli/compose/stack.h"
@@ -228,7 +229,7 @@ static bool would_change(const struct cli_applying *a,
             return true;
         }
     }
-    return cli_is(row, "action", "update");
+    return cli_is(row, "action", "update") && !cli_diff_only_records(row);
 }
 
 static bool confirms_origin(const struct cli_session *s)

@@ -170,6 +170,16 @@ static void classify_pods(struct plan *p, const json_t *present, bool replaces)
     }
 }
 
+/* An export from before 0.6.0 has no description, and the leader keeps the stored one. */
+static bool is_same_app(const json_t *old, const json_t *app)
+{
+    json_auto_t *stored = json_deep_copy(old);
+    if (json_object_get(app, "compose") == NULL) {
+        (void)json_object_del(stored, "compose"); /* it may be absent */
+    }
+    return json_equal(stored, app);
+}
+
 /* Compare the import with the cluster, and leave out the groups that exist already. */
 static void classify(struct plan *p, const struct cli_collection *present, bool replaces)
 {
@@ -179,10 +189,10 @@ static void classify(struct plan *p, const struct cli_collection *present, bool 
         /* cli_collection_read() has given both definitions the same form, so json_equal()
          * can compare them. */
         const json_t *old = cli_find(present->apps, "id", cli_text(app, "id"));
-        (void)json_array_append(old == NULL            ? p->create
-                                : json_equal(old, app) ? p->same
-                                : replaces             ? p->replace
-                                                       : p->keep,
+        (void)json_array_append(old == NULL             ? p->create
+                                : is_same_app(old, app) ? p->same
+                                : replaces              ? p->replace
+                                                        : p->keep,
                                 app);
     }
     classify_pods(p, present->pods, replaces);

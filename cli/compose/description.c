@@ -158,8 +158,11 @@ static void put_mounts(const struct cmp_apps *all, const struct cmp_app *a, json
             continue;
         }
         const char *target = cmp_absolute(all->r, cmp_text(entry, "target", "/"));
+        uint32_t kind =
+            cmp_is(entry, "type", "bind") ? MU_COMPOSE_HOST_PATH : MU_COMPOSE_EXTERNAL;
         json_t *mount = store != NULL ? describe_store(store, target)
-                                      : json_pack("{ss}", "target", target);
+                                      : json_pack("{ss ss}", "target", target, "kind",
+                                                  plug_compose_kind_words()[kind]);
         uint32_t sharing = stated_sharing(a, entry, store);
         if (data != NULL && sharing != MU_COMPOSE_SINGLE) {
             cmp_json_set(mount, "sharing",

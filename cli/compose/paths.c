@@ -1064,14 +1064,36 @@ static bool needs_frame(const struct local_path *path)
            json_array_size(json_object_get(path->scan, "entries")) > 0;
 }
 
+/* Such files only keep an empty directory in git. */
+static bool has_only_placeholders(const struct local_path *path)
+{
+    size_t i;
+    const json_t *file;
+    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
+        const char *name = json_string_value(file), *slash = strrchr(name, '/');
+        name = slash != NULL ? slash + 1 : name;
+        if (strcmp(name, ".gitkeep") != 0 && strcmp(name, ".gitignore") != 0 &&
+            strcmp(name, ".keep") != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static uint32_t described_kind(const struct local_path *path)
+{
+    if (path->kind == PATH_FILES) {
+        return MU_COMPOSE_FILES;
+    }
+    bool is_empty =
+        path->kind == PATH_DATA || needs_frame(path) || has_only_placeholders(path);
+    return is_empty ? MU_COMPOSE_DATA : MU_COMPOSE_BOTH;
+}
+
 static void write_store(struct path_plan *p, struct local_path *path)
 {
-    static const uint32_t described[] = {[PATH_OPEN] = MU_COMPOSE_BOTH,
-                                         [PATH_FILES] = MU_COMPOSE_FILES,
-                                         [PATH_BOTH] = MU_COMPOSE_BOTH,
-                                         [PATH_DATA] = MU_COMPOSE_DATA};
     struct cmp_store *store = store_of(p, path);
-    store->kind = described[path->root->kind];
+    store->kind = described_kind(path->root);
     cmp_put_text(p->r, store->labels, path_label(p, CMP_LABEL_PATH, path),
                  kind_text(p, path));
     if (path != path->root || (path->kind == PATH_DATA && !needs_frame(path)) ||

@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "cli/apply/apply.h"
+#include "cli/apply/diff_text.h"
 #include "cli/connection/addresses.h"
 #include "cli/described.h"
 #include "cli/fields.h"
@@ -37,7 +38,9 @@ static const char *change_suffix(const json_t *change)
     if (json_array_size(json_object_get(change, "replaces")) > 0) {
         return " (recreated)";
     }
-    return cli_is(change, "action", "update") ? " (updated)" : "";
+    return cli_is(change, "action", "update") && !cli_diff_only_records(change)
+               ? " (updated)"
+               : "";
 }
 
 static void

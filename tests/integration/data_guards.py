@@ -165,6 +165,9 @@ def a_second_writer_needs_the_file_or_force():
                 for way in "compose -p @ up -d db", "compose -p @ stop db", "compose -p @ start db", "app scale @/db 2 --force":
                     p.do(way)
                 check(len(C.running(f"{p.name}/db")) == 2 and C.running(f"{p.name}/postgres"), "the sharing that the user has asked for runs")
+                for way in "compose -p @ up -d --scale db=1", "compose -p @ rollback":
+                    p.do(way)
+                check(len(C.running(f"{p.name}/db")) == 2, "a rollback returns to that sharing")
 
 
 def a_second_replica_does_not_split_the_data():
@@ -207,7 +210,16 @@ def a_relative_path_keeps_its_data():
         for flags in "--keep-mount-data", "":
             p.do(f"{renamed} {flags}")
             p.shell("db", "test -e /data/order")
-        p.do(up("deploy/compose.yaml", "../fresh:/data") + " --allow-data-loss")
+        p.do(up("deploy/compose.yaml"))
+        p.do(up("deploy/compose.yaml", "../storage:/data"))
+        p.shell("db", "test -e /data/order")
+        (p.dir / "fresh").mkdir()
+        (p.dir / "fresh/.gitkeep").touch()
+        fresh = up("deploy/compose.yaml", "../fresh:/data")
+        p.refuses("the new, empty directory ../fresh", [(fresh, None)])
+        works, said = p.attempt("compose -p @ -f deploy/compose.yaml run --rm db true")
+        check(not works and "would start empty" in said, "a run does not create the empty directory", said)
+        p.do(f"{fresh} --allow-data-loss")
         p.shell("db", "test ! -e /data/order")
 
 

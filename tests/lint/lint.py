@@ -252,7 +252,7 @@ TEXT_RULES = [
 # A Compose service has a description. Its older labels and the names of its volumes have one reader, and the writers in the CLI.
 CONVENTION = re.compile(r'"MUSTER_PORT_VARIABLES|"MUSTER_COMPOSE_(PRIVATE|HOLDER|WRITERS|PROJECT|PATH_|VOLUME_)|"(host|at|dir|file)-"|'
                         r'\b(PLUG|CMP)_LABEL_(PORT_VARIABLES|PRIVATE|HOLDER|WRITERS|PROJECT|PATH|VOLUME)\b|'
-                        r'\b(PLUG_NAME_OF_\w+|PLUG_PIN_MB|plug_has_made_name|plug_has_label_of_service)\b')
+                        r'\b(PLUG_NAME_OF_\w+|PLUG_PIN_MB|plug_(has|kind_of)_made_name|plug_has_label_of_service)\b')
 MAY_KNOW_CONVENTIONS = (
     "lib/apps/compose/", "lib/apps/compose_service.h", "tests/",
     "lib/rights/harmless.c",  # lists the labels that need no approval

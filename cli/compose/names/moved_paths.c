@@ -130,8 +130,11 @@ present_key(const struct move_search *s, const json_t *app, const json_t *mount)
 static void
 claim_unmoved(const struct move_search *s, const json_t *app, const json_t *mount)
 {
-    const char *key = cli_text(mount, "source");
-    if (strcmp(present_key(s, app, mount), key) == 0) {
+    const char *key = cli_text(mount, "source"), *volume = cli_text(mount, "volume");
+    /* A volume that the app has dropped may have gone to another path since. */
+    bool is_dropped =
+        cli_is(mount, "target", volume) && cmp_stored_volume(app, volume) == NULL;
+    if (!is_dropped && strcmp(present_key(s, app, mount), key) == 0) {
         claim_volume(s, key, mount);
     }
 }
@@ -168,20 +171,72 @@ static bool has_whole_volume(const json_t *app, const json_t *mount, const char 
                : strcmp(below, "/.") == 0;
 }
 
+/* Returns the entry of the service that mounts another path in place of the stored one,
+ * if that path has no volume yet. */
+static const struct cmp_node *find_replacement(const struct move_search *s,
+                                               const struct cmp_app *a,
+                                               const json_t *mount)
+{
+    struct cmp_run *r = s->all->r;
+    const char *volume = cli_text(mount, "volume");
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        const char *key = cmp_text(entry, "path_key", NULL);
+        if (key == NULL || cmp_member(s->moved->volumes, key) != NULL ||
+            is_taken(s->moved, volume, key) ||
+            !cli_is(mount, "target", cmp_absolute(r, cmp_text(entry, "target", "/")))) {
+            continue;
+        }
+        const char *own =
+            first_name_of(r, key, plug_has_made_name(volume, PLUG_NAME_OF_FILE));
+        return cmp_store_keeper(s->all, own, NULL) == NULL ? entry : NULL;
+    }
+    return NULL;
+}
+
 static void
 claim_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
 {
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
-        CMP_EACH(entry, cli_is(app, "id", a->id) ? cmp_get(a->service, "volumes") : NULL)
-        {
-            const char *key = cmp_text(entry, "path_key", NULL);
-            if (key != NULL &&
-                cli_is(mount, "target",
-                       cmp_absolute(all->r, cmp_text(entry, "target", "/"))) &&
-                has_whole_volume(app, mount, key)) {
-                claim_volume(s, key, mount);
-            }
+        const struct cmp_node *entry =
+            cli_is(app, "id", a->id) ? find_replacement(s, a, mount) : NULL;
+        const char *key = cmp_text(entry, "path_key", "");
+        if (entry == NULL) {
+            continue;
+        }
+        if (cmp_description_is_stored(all->cluster) &&
+            has_whole_volume(app, mount, key)) {
+            claim_volume(s, key, mount);
+        } else {
+            cmp_warn(all->r, entry,
+                     "%s cannot keep the data of %s, because %s. 'muster volume copy' "
+                     "can bring it over.",
+                     key, cli_text(mount, "source"),
+                     cmp_description_is_stored(all->cluster)
+                         ? "it would get only a part of that volume"
+                         : "a master is older than 0.6.0");
+        }
+    }
+}
+
+/* The run would create the empty volume, and the next deploy would take it for intended.
+ */
+static void
+refuse_replacing_run(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    struct cmp_apps *all = s->all;
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        bool is_run_of_app = a->original != NULL && cli_is(app, "id", a->original->id);
+        const struct cmp_node *entry =
+            is_run_of_app && cli_mount_kind(mount) == MU_COMPOSE_DATA
+                ? find_replacement(s, a->original, mount)
+                : NULL;
+        if (entry != NULL && !cmp_is(entry, "read_only", "true")) {
+            cmp_error(all->r, entry,
+                      "%s would start empty, in place of the data of %s. Run 'muster "
+                      "compose up' first.",
+                      cmp_text(entry, "path_key", ""), cli_text(mount, "source"));
         }
     }
 }
@@ -208,7 +263,5 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
     each_stored_path(&s, claim_unmoved);
     each_stored_path(&s, claim_moved);
     each_stored_path(&s, claim_by_key);
-    if (may_move && all->keeps_mount_data) {
-        each_stored_path(&s, claim_replaced);
-    }
+    each_stored_path(&s, all->keeps_mount_data ? claim_replaced : refuse_replacing_run);
 }

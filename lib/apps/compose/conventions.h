@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include <muster/app.h>
+#include <muster/compose.h>
 
 /* With the value "false", a task gets no HOST and no port variables. Each service has
  * this label, but it is documented, so other apps may have it too. */
@@ -51,6 +51,20 @@ static inline bool plug_has_made_name(const char *volume, const char *word)
     }
     const char *checksum = strrchr(volume, '-') + 1;
     return strlen(checksum) == 8 && strspn(checksum, "0123456789abcdef") == 8;
+}
+
+/* The enum mu_compose_mount_kind of a persistent volume, as far as its name tells. */
+static inline uint32_t plug_kind_of_made_name(const char *volume)
+{
+    if (plug_has_made_name(volume, PLUG_NAME_OF_PIN)) {
+        return MU_COMPOSE_PIN;
+    }
+    if (plug_has_made_name(volume, PLUG_NAME_OF_DIRECTORY) ||
+        plug_has_made_name(volume, PLUG_NAME_OF_FILE)) {
+        return MU_COMPOSE_BOTH;
+    }
+    return plug_has_made_name(volume, PLUG_NAME_OF_ANONYMOUS) ? MU_COMPOSE_ANONYMOUS
+                                                              : MU_COMPOSE_VOLUME;
 }
 
 #endif

@@ -30,9 +30,8 @@ struct mu_compose_mount *plug_compose_entry(const struct mu_compose *c,
     return NULL;
 }
 
-static bool knows_volume(const struct mu_app *app, const char *volume)
+static bool knows_volume(const struct mu_compose *c, const char *volume)
 {
-    const struct mu_compose *c = app != NULL ? app->compose : NULL;
     for (size_t i = 0; c != NULL && i < c->mount_count; i++) {
         if (c->mounts[i].volume != NULL && strcmp(c->mounts[i].volume, volume) == 0) {
             return true;
@@ -96,8 +95,8 @@ static void derive_mount(const struct derivation *d, const struct plug_mount *m)
         e->kind = kind_of_other_mount(m);
         mu_text_set(&e->source, m->source[0] != '\0' ? m->source : NULL);
     } else if (stated == NULL) {
-        bool inherits =
-            !knows_volume(d->app, m->source) && knows_volume(d->earlier, m->source);
+        bool inherits = !knows_volume(d->app->compose, m->source) && d->earlier != NULL &&
+                        knows_volume(d->earlier->compose, m->source);
         const struct plug_volume_meaning meaning =
             plug_volume_meaning(inherits ? d->earlier : d->app, m->source);
         e->kind = meaning.kind;
@@ -117,6 +116,24 @@ static void derive_mount(const struct derivation *d, const struct plug_mount *m)
         mu_strings_copy(&e->writers, &before->writers);
         if (e->sharing == MU_COMPOSE_SINGLE && before->sharing != MU_COMPOSE_ANYWHERE) {
             e->sharing = before->sharing;
+        }
+    }
+}
+
+/* Only a description knows that a path has taken over the volume of another one. The path
+ * must find it again after a time without a mount. */
+static void keep_moved_paths(const struct mu_app *from, struct mu_compose *out)
+{
+    const struct mu_compose *c = from != NULL ? from->compose : NULL;
+    for (size_t i = 0; c != NULL && i < c->mount_count; i++) {
+        const struct mu_compose_mount *m = &c->mounts[i];
+        if (plug_compose_is_relative(m->kind) && m->volume != NULL && m->source != NULL &&
+            !knows_volume(out, m->volume) &&
+            !plug_volume_is_named_after(m->volume, m->source)) {
+            mu_compose_add_mount(out, &(struct mu_compose_mount){.kind = m->kind,
+                                                                 .target = m->volume,
+                                                                 .source = m->source,
+                                                                 .volume = m->volume});
         }
     }
 }
@@ -197,6 +214,8 @@ struct mu_compose *plug_compose_derive(const struct mu_app *app,
     for (size_t i = 0; i < d.mounts.count; i++) {
         derive_mount(&d, &d.mounts.v[i]);
     }
+    keep_moved_paths(app, d.out);
+    keep_moved_paths(earlier, d.out);
     plug_mounts_release(&d.mounts);
     return d.out;
 }

@@ -8,8 +8,9 @@
 #include "apps/mounts/mounts.h"
 
 /* Describe `app`, which replaces `earlier`. That may be NULL. The result has one entry
- * for each of the app's mounts. Its facts come from the app's own description, or else
- * from that of `earlier`, or else from the conventions of older versions.
+ * for each of the app's mounts, and for each moved path that it had. Its facts come from
+ * the app's own description, or else from that of `earlier`, or else from the conventions
+ * of older versions.
  *
  * The caller owns the result. It is NULL for an app without a sign of Compose. */
 struct mu_compose *plug_compose_derive(const struct mu_app *app,

@@ -15,8 +15,11 @@ static struct plug_volume_meaning whole_source(uint32_t kind, const char *source
 }
 
 /* The checksum in the name is that of its first word, a colon and the path. */
-static bool is_volume_of_path(const char *volume, const char *path)
+bool plug_volume_is_named_after(const char *volume, const char *path)
 {
+    if (plug_kind_of_made_name(volume) != MU_COMPOSE_BOTH) {
+        return false;
+    }
     mu_auto_free char *whole =
         mu_xasprintf("%.*s:%s", (int)strcspn(volume, "-"), volume, path);
     char checksum[sizeof("0a1b2c3d")];
@@ -32,7 +35,7 @@ static struct plug_volume_meaning meaning_of_path(const struct mu_app *app,
         const struct mu_pair *label = &app->labels.v[i];
         const char *blank = label->value != NULL ? strchr(label->value, ' ') : NULL;
         if (strncmp(label->key, PLUG_LABEL_PATH, strlen(PLUG_LABEL_PATH)) != 0 ||
-            blank == NULL || !is_volume_of_path(volume, blank + 1)) {
+            blank == NULL || !plug_volume_is_named_after(volume, blank + 1)) {
             continue;
         }
         if (strncmp(label->value, "files ", strlen("files ")) == 0) {
@@ -65,18 +68,13 @@ struct plug_volume_meaning plug_sized_volume_meaning(const struct mu_app *app,
             return whole_source(m->kind, m->source);
         }
     }
-    if (plug_has_made_name(volume, PLUG_NAME_OF_PIN) &&
-        (size_milli == 0 || size_milli == PLUG_PIN_MB * INT64_C(1000))) {
-        return whole_source(MU_COMPOSE_PIN, NULL);
+    uint32_t kind = plug_kind_of_made_name(volume);
+    bool has_other_size = size_milli != 0 && size_milli != PLUG_PIN_MB * INT64_C(1000);
+    if (kind == MU_COMPOSE_VOLUME || (kind == MU_COMPOSE_PIN && has_other_size)) {
+        return meaning_of_key(app, volume);
     }
-    if (plug_has_made_name(volume, PLUG_NAME_OF_DIRECTORY) ||
-        plug_has_made_name(volume, PLUG_NAME_OF_FILE)) {
-        return meaning_of_path(app, volume);
-    }
-    if (plug_has_made_name(volume, PLUG_NAME_OF_ANONYMOUS)) {
-        return whole_source(MU_COMPOSE_ANONYMOUS, NULL);
-    }
-    return meaning_of_key(app, volume);
+    return kind == MU_COMPOSE_BOTH ? meaning_of_path(app, volume)
+                                   : whole_source(kind, NULL);
 }
 
 struct plug_volume_meaning plug_volume_meaning(const struct mu_app *app,

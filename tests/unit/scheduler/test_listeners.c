@@ -141,6 +141,7 @@ static void other_apps_get_no_port_checks(void **state)
     (void)state;
     struct mu_app *a = site("old");
     mu_pairs_release(&a->labels);
+    mu_app_set_compose(a, NULL);
     serve_old(a);
     assert_int_equal(w->set_checks, 0);
 }

@@ -960,7 +960,7 @@ export interface AppliedApp {
   kind: "app" | "pod"; // Type of the definition.
   action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request.
   instances: number; // Desired number of instances.
-  onlyDefaults?: boolean; // The update only adds `quickFailover` or `keepSpread`, or records who owns a backup or domain.
+  onlyDefaults?: boolean; // The update only adds `quickFailover` or `keepSpread`, or records the description of a service or who owns a backup or domain.
   manualSettings?: string[]; // The settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path.
   droppedSettings?: string[]; // Manual settings that `force` or `prune` removes.
   hasVolumes?: boolean; // Whether the app has persistent volumes.

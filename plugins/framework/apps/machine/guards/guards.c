@@ -31,10 +31,10 @@ static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct o
     return mu_fail(&o->err, MU_E_INVALID, "The change would endanger %.200s.", h->app_id);
 }
 
-int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *o)
+static int
+judge_proposal(const struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
-    sharing_record(s, p);
     if (plug_author_yields(c->principal) || c->type == MU_CMD_TASKS_KILL) {
         return 0;
     }
@@ -60,4 +60,14 @@ int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *
         }
     }
     return 0;
+}
+
+int guards_check(const struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    sharing_record(s, p);
+    int rc = judge_proposal(s, p, o);
+    if (rc == 0) {
+        sharing_record_accepted(p);
+    }
+    return rc;
 }

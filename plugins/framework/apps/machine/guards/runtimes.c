@@ -42,7 +42,12 @@ static bool can_move(const struct scheduler *s, const struct scheduler_change *c
     mu_omap_foreach (e, &s->hosts.all) {
         const struct known_host *h = e->value;
         const struct match_request in = hosts_request(s, c->to, &h->all);
-        if (match_host(&in)) {
+        bool suits = match_host(&in);
+        for (size_t i = 0; suits && i < c->to->constraint_count; i++) {
+            suits = constraint_allows(&c->to->constraints[i], c->to->instances, &in.place,
+                                      NULL, 0);
+        }
+        if (suits) {
             return true;
         }
     }

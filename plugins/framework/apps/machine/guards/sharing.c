@@ -41,14 +41,25 @@ struct shared_mount {
     const struct mu_compose_mount *before; /* in the present description, or NULL */
 };
 
+/* Versions from before 0.6.0 count once, and again if the change returns to one of them.
+ */
+static bool migrates(const struct scheduler_change *c)
+{
+    const struct mu_compose *to = c->to->compose;
+    return c->from != NULL &&
+           (c->from->compose == NULL ||
+            (!c->from->compose->is_derived && (to == NULL || to->is_derived)));
+}
+
 static void record_replicas(const struct shared_mount *m)
 {
     const struct mu_app *from = m->change->from;
     if (m->entry->sharing != MU_COMPOSE_SINGLE || from == NULL) {
         return;
     }
-    bool had_replicas = (from->instances > 1 && writing_would(from, m->data)) ||
-                        undescribed_had_replicas(m->app, m->data);
+    bool had_replicas =
+        (from->instances > 1 && writing_would(from, m->data)) ||
+        (migrates(m->change) && undescribed_had_replicas(m->app, m->data));
     if (m->before != NULL && m->before->sharing == MU_COMPOSE_SHARED) {
         had_replicas = true;
     }
@@ -79,7 +90,7 @@ static void record_writers(const struct scheduler *s,
         bool is_in_same_file = is_declared && writing_is_declared(p, other->id) &&
                                writing_would(writing_next(p, other), m->data);
         if (is_in_same_file || (writes_now && writing_does(other->def, m->data)) ||
-            (m->app != NULL && undescribed_have_shared(m->app, other, m->data))) {
+            (migrates(m->change) && undescribed_have_shared(m->app, other, m->data))) {
             add_writer(m->entry, name_in_group(other->id));
         }
     }
@@ -115,17 +126,40 @@ static void record_change(const struct scheduler *s,
     mu_app_set_compose((struct mu_app *)(uintptr_t)c->to, next);
 }
 
+/* A file states all of the description itself. */
+static bool is_recorded(const struct proposal *p, const struct scheduler_change *c)
+{
+    if (c->to == NULL || c->to == c->from || !plug_is_compose_service(c->to)) {
+        return false;
+    }
+    return !writing_is_declared(p, c->app_id) || c->to->compose == NULL ||
+           c->to->compose->is_derived;
+}
+
 void sharing_record(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
+        if (is_recorded(p, &p->deployment->changes[i])) {
+            record_change(s, p, &p->deployment->changes[i]);
+        }
+    }
+}
+
+void sharing_record_accepted(struct proposal *p)
+{
+    for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (c->to == NULL || c->to == c->from || !plug_is_compose_service(c->to)) {
+        if (!is_recorded(p, c) || c->to->instances <= 1) {
             continue;
         }
-        bool is_from_file = writing_is_declared(p, c->app_id) && c->to->compose != NULL &&
-                            !c->to->compose->is_derived;
-        if (!is_from_file) {
-            record_change(s, p, c);
+        PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
+        for (size_t k = 0; k < mounts.count; k++) {
+            /* record_change() has made this description, so nobody shares it. */
+            struct mu_compose_mount *e = plug_compose_entry(c->to->compose, &mounts.v[k]);
+            if (e != NULL && e->sharing == MU_COMPOSE_SINGLE &&
+                writing_is_data(&mounts.v[k]) && mounts.v[k].is_shared) {
+                e->sharing = MU_COMPOSE_SHARED;
+            }
         }
     }
 }

@@ -11,6 +11,9 @@
 
 /* Complete the descriptions of the new definitions. The changes must be sorted. */
 void sharing_record(const struct scheduler *s, struct proposal *p);
+/* Add the replicas that the guards have let pass, so that a rollback can return to them.
+ */
+void sharing_record_accepted(struct proposal *p);
 
 /* Does the description of `app` let its replicas write to the data together? */
 bool sharing_allows_replicas(const struct mu_app *app, const struct plug_mount *data);
