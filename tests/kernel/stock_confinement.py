@@ -36,8 +36,9 @@ def observe(vm, runtime):
         rows = script(with_answers(rows))
         app = {"id": name, "cpus": 0.1, "mem": 64, "env": {"ROWS": rows}, "container": {"type": "DOCKER", "docker": {"image": "plain", "parameters": given}}}
         vm.run("cat >app.json; muster app create app.json", json.dumps(app))
-        wait(lambda: "ready" in vm.run(f"muster app logs {name}"), f"{name} has answered", SECONDS, every=3)
-        said = {"command": vm.run(f"cat $(ls -t $(find /var/lib/local-{runtime} -name stdout) | head -1)"),
+        output = f"cat $(find /var/lib/local-{runtime} -path '*/{name}.*' -name stdout | head -1) </dev/null"
+        wait(lambda: "ready" in vm.run(output), f"{name} has answered", SECONDS, every=3)
+        said = {"command": vm.run(output),
                 "exec": vm.run(f'rows=$(cat); muster task exec {name} probe exec "$rows" </dev/null', rows)}
         found |= {(name, place, row): answer for place, text in said.items() for row, answer in rows_of(text).items()}
         vm.run(f"muster app delete --force {name}")

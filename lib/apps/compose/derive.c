@@ -30,6 +30,23 @@ struct mu_compose_mount *plug_compose_entry(const struct mu_compose *c,
     return NULL;
 }
 
+bool plug_compose_has_writer(const struct mu_compose_mount *e, const char *name)
+{
+    for (size_t i = 0; e != NULL && i < e->writers.count; i++) {
+        if (strcmp(e->writers.v[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void plug_compose_add_writer(struct mu_compose_mount *e, const char *name)
+{
+    if (!plug_compose_has_writer(e, name)) {
+        mu_strings_add(&e->writers, name);
+    }
+}
+
 static bool knows_volume(const struct mu_compose *c, const char *volume)
 {
     for (size_t i = 0; c != NULL && i < c->mount_count; i++) {
@@ -84,6 +101,25 @@ struct derivation {
     struct mu_compose *out;
 };
 
+/* Writers that were allowed once stay allowed for the same data, so that a rollback or a
+ * script can return to them. An older client also cannot repeat `shared: false`. */
+static void inherit_sharing(const struct mu_compose_mount *before,
+                            bool is_described,
+                            struct mu_compose_mount *e)
+{
+    if (before == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < before->writers.count; i++) {
+        plug_compose_add_writer(e, before->writers.v[i]);
+    }
+    if (e->sharing == MU_COMPOSE_SINGLE &&
+        (before->sharing == MU_COMPOSE_SHARED ||
+         (before->sharing == MU_COMPOSE_SEPARATE && !is_described))) {
+        e->sharing = before->sharing;
+    }
+}
+
 static void derive_mount(const struct derivation *d, const struct plug_mount *m)
 {
     const struct mu_compose_mount *stated = plug_compose_entry(d->app->compose, m);
@@ -105,18 +141,12 @@ static void derive_mount(const struct derivation *d, const struct plug_mount *m)
                         : NULL;
         e->volume = mu_xstrdup(m->source);
     }
-    if (stated != NULL) {
-        return;
+    if (stated == NULL) {
+        e->sharing = conventional_sharing(d->app, &d->mounts, m);
     }
-    e->sharing = conventional_sharing(d->app, &d->mounts, m);
-    /* An older client cannot repeat what a newer one has stated. */
-    const struct mu_compose_mount *before =
-        d->earlier != NULL ? plug_compose_entry(d->earlier->compose, m) : NULL;
-    if (before != NULL && d->app->compose == NULL) {
-        mu_strings_copy(&e->writers, &before->writers);
-        if (e->sharing == MU_COMPOSE_SINGLE && before->sharing != MU_COMPOSE_ANYWHERE) {
-            e->sharing = before->sharing;
-        }
+    if (d->earlier != NULL) {
+        inherit_sharing(plug_compose_entry(d->earlier->compose, m),
+                        d->app->compose != NULL, e);
     }
 }
 

@@ -28,6 +28,10 @@ bool plug_compose_is_news(const struct mu_app *app, const struct mu_app *stored)
 struct mu_compose_mount *plug_compose_entry(const struct mu_compose *c,
                                             const struct plug_mount *m);
 
+/* `e` may be NULL. */
+bool plug_compose_has_writer(const struct mu_compose_mount *e, const char *name);
+void plug_compose_add_writer(struct mu_compose_mount *e, const char *name);
+
 /* Make the copy of a service an app that only owns its volumes. */
 void plug_compose_retire(struct mu_app *app);
 

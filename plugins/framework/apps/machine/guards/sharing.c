@@ -13,23 +13,6 @@ static const char *name_in_group(const char *id)
     return strrchr(id, '/') + 1;
 }
 
-static bool has_writer(const struct mu_compose_mount *e, const char *name)
-{
-    for (size_t i = 0; e != NULL && i < e->writers.count; i++) {
-        if (strcmp(e->writers.v[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void add_writer(struct mu_compose_mount *e, const char *name)
-{
-    if (!has_writer(e, name)) {
-        mu_strings_add(&e->writers, name);
-    }
-}
-
 /* ---- recording ---- */
 
 /* One mount of a new definition. */
@@ -38,17 +21,12 @@ struct shared_mount {
     const struct sched_app *app; /* NULL: it is new */
     const struct plug_mount *data;
     struct mu_compose_mount *entry;
-    const struct mu_compose_mount *before; /* in the present description, or NULL */
 };
 
-/* Versions from before 0.6.0 count once, and again if the change returns to one of them.
- */
+/* Versions from before 0.6.0 count once, because each description passes its facts on. */
 static bool migrates(const struct scheduler_change *c)
 {
-    const struct mu_compose *to = c->to->compose;
-    return c->from != NULL &&
-           (c->from->compose == NULL ||
-            (!c->from->compose->is_derived && (to == NULL || to->is_derived)));
+    return c->from != NULL && c->from->compose == NULL;
 }
 
 static void record_replicas(const struct shared_mount *m)
@@ -60,9 +38,6 @@ static void record_replicas(const struct shared_mount *m)
     bool had_replicas =
         (from->instances > 1 && writing_would(from, m->data)) ||
         (migrates(m->change) && undescribed_had_replicas(m->app, m->data));
-    if (m->before != NULL && m->before->sharing == MU_COMPOSE_SHARED) {
-        had_replicas = true;
-    }
     /* Replicas with their own volumes find them again. But one of them may have had no
      * host yet, and that must not block the start after a stop. */
     bool stops_or_starts = m->change->to->instances == 0 || from->instances == 0;
@@ -79,9 +54,6 @@ static void record_writers(const struct scheduler *s,
                            const struct shared_mount *m)
 {
     const char *id = m->change->app_id;
-    for (size_t i = 0; m->before != NULL && i < m->before->writers.count; i++) {
-        add_writer(m->entry, m->before->writers.v[i]);
-    }
     bool writes_now = writing_does(m->change->from, m->data);
     bool is_declared = writing_is_declared(p, id);
     for (const struct mu_omap_entry *e = NULL;
@@ -91,7 +63,7 @@ static void record_writers(const struct scheduler *s,
                                writing_would(writing_next(p, other), m->data);
         if (is_in_same_file || (writes_now && writing_does(other->def, m->data)) ||
             (migrates(m->change) && undescribed_have_shared(m->app, other, m->data))) {
-            add_writer(m->entry, name_in_group(other->id));
+            plug_compose_add_writer(m->entry, name_in_group(other->id));
         }
     }
     /* The scheduler's table lacks the services that the same file creates. */
@@ -101,7 +73,7 @@ static void record_writers(const struct scheduler *s,
         if (c->from == NULL && c != m->change && strncmp(c->app_id, id, group_len) == 0 &&
             name_in_group(c->app_id) == c->app_id + group_len &&
             writing_would(c->to, m->data)) {
-            add_writer(m->entry, name_in_group(c->app_id));
+            plug_compose_add_writer(m->entry, name_in_group(c->app_id));
         }
     }
 }
@@ -114,9 +86,8 @@ static void record_change(const struct scheduler *s,
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct plug_mount *data = &mounts.v[i];
-        const struct shared_mount m = {
-            c, app_get(s, c->app_id), data, plug_compose_entry(next, data),
-            c->from != NULL ? plug_compose_entry(c->from->compose, data) : NULL};
+        const struct shared_mount m = {c, app_get(s, c->app_id), data,
+                                       plug_compose_entry(next, data)};
         if (writing_is_data(data) && m.entry != NULL) {
             record_replicas(&m);
             record_writers(s, p, &m);
@@ -126,20 +97,15 @@ static void record_change(const struct scheduler *s,
     mu_app_set_compose((struct mu_app *)(uintptr_t)c->to, next);
 }
 
-/* A file states all of the description itself. */
-static bool is_recorded(const struct proposal *p, const struct scheduler_change *c)
+static bool is_new_version_of_service(const struct scheduler_change *c)
 {
-    if (c->to == NULL || c->to == c->from || !plug_is_compose_service(c->to)) {
-        return false;
-    }
-    return !writing_is_declared(p, c->app_id) || c->to->compose == NULL ||
-           c->to->compose->is_derived;
+    return c->to != NULL && c->to != c->from && plug_is_compose_service(c->to);
 }
 
 void sharing_record(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
-        if (is_recorded(p, &p->deployment->changes[i])) {
+        if (is_new_version_of_service(&p->deployment->changes[i])) {
             record_change(s, p, &p->deployment->changes[i]);
         }
     }
@@ -149,7 +115,7 @@ void sharing_record_accepted(struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (!is_recorded(p, c) || c->to->instances <= 1) {
+        if (!is_new_version_of_service(c) || c->to->instances <= 1) {
             continue;
         }
         PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
@@ -183,8 +149,8 @@ names_writer(const struct mu_app *app, const char *id, const struct plug_mount *
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
     for (size_t i = 0; i < mounts.count; i++) {
         if (plug_mounts_overlap(&mounts.v[i], data) &&
-            has_writer(plug_compose_entry(app->compose, &mounts.v[i]),
-                       name_in_group(id))) {
+            plug_compose_has_writer(plug_compose_entry(app->compose, &mounts.v[i]),
+                                    name_in_group(id))) {
             return true;
         }
     }

@@ -1,8 +1,8 @@
 /* Records in a service's description (<muster/compose.h>) who may write to its data.
  *
- * A Compose file states that itself. Every other change passes the facts on, and adds
- * what runs at that moment, because a guard or the user has accepted that. So a service
- * can always return to what it did before, however many versions are kept. */
+ * A Compose file states that itself. Each change passes the facts on, and adds what runs
+ * at that moment, because a guard or the user has accepted that. So a service can always
+ * return to what it did before, however few versions are kept. */
 #ifndef MU_APPS_MACHINE_GUARDS_SHARING_H
 #define MU_APPS_MACHINE_GUARDS_SHARING_H
 
