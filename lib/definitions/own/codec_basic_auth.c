@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "credentials/digest.h"
 #include "definitions/json/problems.h"
+#include "definitions/json/words.h"
 #include "services/traffic/basic_auth.h"
 
 enum { AUTH_PASSWORD_MAX = 256 };
@@ -99,5 +100,37 @@ void mrt_basic_auth_copy(const struct mrt_at *in,
         mu_jw_kv_string(w, "user", user);
         mu_jw_kv_string(w, "passwordHash", hash);
         mu_jw_object_end(w);
+    }
+}
+
+static void hash_entry_password(json_t *entry)
+{
+    json_t *auth = json_object_get(entry, "basicAuth");
+    const json_t *password = json_object_get(auth, "password");
+    mu_auto_free char *domain =
+        mu_xstrdup(json_string_value(json_object_get(entry, "host")));
+    struct mu_error err;
+    /* The decoder refuses the entry in the other cases. */
+    if (domain != NULL && is_site_password(password) && digest_start(&err) >= 0) {
+        mrt_word_trim(domain);
+        mu_auto_free char *hash = hash_site_password(json_string_value(password), domain);
+        json_object_set_new(auth, "passwordHash", json_string(hash));
+        json_object_del(auth, "password");
+    }
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
+void mrt_basic_auth_hash_all(json_t *definitions)
+{
+    static const char *const lists[] = {"apps", "pods", "groups"};
+    size_t i, k;
+    json_t *definition, *entry;
+    json_array_foreach (definitions, i, definition) {
+        json_array_foreach (json_object_get(definition, "expose"), k, entry) {
+            hash_entry_password(entry);
+        }
+        for (k = 0; k < PLUG_COUNT_OF(lists); k++) {
+            mrt_basic_auth_hash_all(json_object_get(definition, lists[k]));
+        }
     }
 }

@@ -15,4 +15,8 @@ void mrt_basic_auth_copy(const struct mrt_at *in,
                          const struct mu_exposed *e,
                          struct mu_jw *w);
 
+/* Replace each valid password in a list of apps, pods and groups with its hash, for a
+ * request that is stored before it is decoded. The definitions stay the same. */
+void mrt_basic_auth_hash_all(json_t *definitions);
+
 #endif

@@ -8,6 +8,7 @@
 #include "apps/applying/guards.h"
 #include "chores.h"
 #include "codec_answers.h"
+#include "definitions/own/codec_basic_auth.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
 #include "releases/booking.h"
@@ -525,6 +526,7 @@ static struct rel_record *create_record_of_apps(const struct submission *s)
     /* With the token, the apps change only as planned, also under the next leader. */
     r->apps.query =
         mu_xasprintf("%s&expect=%s", s->request.options, plug_text(s->app_plan, "token"));
+    mrt_basic_auth_hash_all(json_object_get(s->request.apps, "definitions"));
     r->apps.body = json_dumps(s->request.apps, JSON_COMPACT);
     list_planned_ids(s, &r->changes.ids);
     mu_pairs_copy(&r->changes.origins, &s->request.origins);
