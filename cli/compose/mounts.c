@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/backups/pins.h"
 #include "apps/mounts/parameters.h"
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -642,7 +643,8 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
                      m->all->is_private ? ""
                                         : ", and neither Swarm nor Compose's labels");
         }
-        if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL) {
+        if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL ||
+            (m->all->is_private && plug_is_stateless_path(source))) {
             return;
         }
         m->a->must_stop_first = true;

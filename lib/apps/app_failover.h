@@ -8,6 +8,7 @@
 
 #include <muster/app.h>
 
+#include "apps/backups/pins.h"
 #include "apps/mounts/mounts.h"
 
 /* May the scheduler choose the host at each launch? */
@@ -63,12 +64,24 @@ static inline bool plug_asks_for_one(const struct mu_app *app)
             !plug_stops_for_room(app));
 }
 
+/* A device may be a disk, and a directory below /run may hold locks. */
+static inline bool plug_mount_slows_service(const struct plug_mount *m)
+{
+    bool is_harmless =
+        m->kind == PLUG_MOUNT_SYSTEM &&
+        (plug_is_stateless_path(m->source) || strstr(m->source, ".sock") != NULL);
+    return !is_harmless && plug_mount_needs_its_host(m);
+}
+
 /* Is a stand-in harmless, as far as the definition shows? After a false alarm, the data
  * that a stand-in has written to its host would stay behind there. */
 static inline bool plug_quick_suits(const struct mu_app *app)
 {
+    bool needs_its_host =
+        plug_has_mount(app, plug_has_private_form(app) ? plug_mount_slows_service
+                                                       : plug_mount_needs_its_host);
     return plug_quick_obstacle(app) == NULL && app->externals.count == 0 &&
-           !plug_has_mount(app, plug_mount_needs_its_host) && !plug_asks_for_one(app);
+           !needs_its_host && !plug_asks_for_one(app);
 }
 
 static inline bool plug_can_keep_spread(const struct mu_app *app)

@@ -26,20 +26,42 @@ static inline bool plug_is_pin(const char *name, int64_t size_milli)
     return size_milli == PLUG_PIN_MB * INT64_C(1000) && plug_is_pin_name(name);
 }
 
-/* Does this absolute path look like a socket or a part of the system? It gets no pin. */
-static inline bool plug_is_system_path(const char *path)
+/* Is the path one of these, or below one? NULL ends the list. */
+static inline bool plug_path_is_among(const char *path, const char *const *list)
 {
-    static const char *const of_system[] = {
-        "/dev",           "/proc",         "/sys",         "/run",          "/var/run",
-        "/etc/localtime", "/etc/timezone", "/lib/modules", "/tmp/.X11-unix"};
-    for (size_t i = 0; i < sizeof(of_system) / sizeof(of_system[0]); i++) {
-        size_t len = strlen(of_system[i]);
-        if (strncmp(path, of_system[i], len) == 0 &&
-            (path[len] == '/' || path[len] == '\0')) {
+    for (; *list != NULL; list++) {
+        size_t len = strlen(*list);
+        if (strncmp(path, *list, len) == 0 && (path[len] == '/' || path[len] == '\0')) {
             return true;
         }
     }
-    return strstr(path, ".sock") != NULL;
+    return false;
+}
+
+/* Does this absolute path only describe the host? Compose files often omit `:ro` there,
+ * but no instance leaves anything there for its successor. */
+static inline bool plug_is_stateless_path(const char *path)
+{
+    static const char *const paths[] = {"/proc",
+                                        "/sys",
+                                        "/etc/localtime",
+                                        "/etc/timezone",
+                                        "/lib/modules",
+                                        "/tmp/.X11-unix",
+                                        "/dev/null",
+                                        "/dev/log",
+                                        "/dev/random",
+                                        "/dev/urandom",
+                                        NULL};
+    return plug_path_is_among(path, paths);
+}
+
+/* Does this absolute path look like a socket or a part of the system? It gets no pin. */
+static inline bool plug_is_system_path(const char *path)
+{
+    static const char *const with_state[] = {"/dev", "/run", "/var/run", NULL};
+    return plug_is_stateless_path(path) || plug_path_is_among(path, with_state) ||
+           strstr(path, ".sock") != NULL;
 }
 
 /* Can an app keep data at this absolute path? A needless warning does less harm than a

@@ -210,6 +210,24 @@ static void a_blob_restricts_nothing(void **state)
     mu_app_unref(app);
 }
 
+static void system_files_do_not_slow_the_failover_of_a_service(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *path;
+        bool is_quick;
+    } paths[] = {{"/etc/localtime", true},   {"/var/run/docker.sock", true},
+                 {"/sys/fs", true},          {"/dev/sdb", false},
+                 {"/run/postgresql", false}, {"/srv/a.sock.d", false}};
+    for (size_t i = 0; i < MU_COUNT_OF(paths); i++) {
+        struct mu_app *app = app_with("RW", paths[i].path);
+        assert_false(plug_quick_suits(app));
+        mu_pairs_add(&app->labels, PLUG_LABEL_PRIVATE, "true");
+        assert_int_equal(plug_quick_suits(app), paths[i].is_quick);
+        mu_app_unref(app);
+    }
+}
+
 static void a_volume_is_listed_at_each_of_its_paths(void **state)
 {
     (void)state;
@@ -233,6 +251,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_consumer_agrees_on_each_kind),
         cmocka_unit_test(a_blob_restricts_nothing),
+        cmocka_unit_test(system_files_do_not_slow_the_failover_of_a_service),
         cmocka_unit_test(a_volume_is_listed_at_each_of_its_paths),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
