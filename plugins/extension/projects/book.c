@@ -327,7 +327,9 @@ void prj_book_record(struct prj_book *b, const struct prj_fact *f)
     /* So the `up` after a `down` is no release, and no rollback stops the project. */
     bool is_change = f->event < PRJ_SCALED ||
                      (f->event == PRJ_SCALED && states_count && count != m->count);
-    if (is_change && !record_undoing(b, m, f)) {
+    if (is_change && f->is_in_preview) {
+        m->is_doomed = false;
+    } else if (is_change && !record_undoing(b, m, f)) {
         record_change_of(b, m, f, count);
     }
     m->count = count;

@@ -94,6 +94,7 @@ struct prj_member {
     uint32_t count;     /* its instances, unless a person has suspended it */
     bool is_stopped;    /* by `stop` or `down` */
     bool is_doomed;     /* the chore deletes it, or waits for its deletion */
+    bool is_in_preview; /* in one inside the project: see previews/parents.h */
     /* The repository, files and variables of its last release, as JSON. NULL: not known.
      */
     char *origin;
@@ -129,6 +130,7 @@ struct prj_book {                        /* zeroed: empty */
     int64_t seen_ms;         /* the newest version of any app */
     uint32_t last_number;
     bool is_down;
+    bool is_preview_parent; /* it has had no members but those of previews inside it */
     enum prj_chore chore;
     char *chore_author;
     struct mu_pairs dropped; /* the volumes that PRJ_REMOVE_PART deletes: id -> app */
@@ -150,6 +152,7 @@ struct prj_fact {
      * not. */
     const char *failure;
     bool is_in_subgroup;
+    bool is_in_preview; /* as in struct prj_member. Such a change is in no release */
 };
 
 static inline bool prj_is_preview(const struct prj_book *b)

@@ -44,7 +44,8 @@ PLUG_SHAPE(RELEASE, RELEASE_FIELDS);
     F(TEXT_ID, id)                                                                       \
     F(NUMBER, version)                                                                   \
     F(NUMBER, config)                                                                    \
-    F(NUMBER, applied) F(NUMBER, count) F(FLAG, stopped) F(FLAG, doomed) F(TEXT, origin)
+    F(NUMBER, applied)                                                                   \
+    F(NUMBER, count) F(FLAG, stopped) F(FLAG, doomed) F(FLAG, inPreview) F(TEXT, origin)
 PLUG_SHAPE(MEMBER, MEMBER_FIELDS);
 #define INTENT_FIELDS(F)                                                                 \
     F(TEXT, kind)                                                                        \
@@ -66,7 +67,9 @@ PLUG_SHAPE(PREVIEW, PREVIEW_FIELDS);
     F(MAP, pulled)                                                                       \
     F(NUMBER, since)                                                                     \
     F(NUMBER, seen)                                                                      \
-    F(NUMBER, last) F(FLAG, down) F(TEXT, chore) F(TEXT, choreAuthor) F(TEXT, problem)
+    F(NUMBER, last)                                                                      \
+    F(FLAG, down)                                                                        \
+    F(FLAG, previewParent) F(TEXT, chore) F(TEXT, choreAuthor) F(TEXT, problem)
 PLUG_SHAPE(BOOK, BOOK_FIELDS);
 
 /* A copy is written once, so a newer version's fields stay without a declaration. */
@@ -176,6 +179,7 @@ static json_t *encode_member(const struct prj_member *m)
     prj_put_number(o, MEMBER.count, m->count);
     prj_put_flag(o, MEMBER.stopped, m->is_stopped);
     prj_put_flag(o, MEMBER.doomed, m->is_doomed);
+    prj_put_flag(o, MEMBER.inPreview, m->is_in_preview);
     prj_put_text(o, MEMBER.origin, m->origin);
     return o;
 }
@@ -189,6 +193,7 @@ static struct prj_member decode_member(const json_t *o)
                                .count = (uint32_t)plug_get_number(o, MEMBER.count),
                                .is_stopped = plug_get_flag(o, MEMBER.stopped),
                                .is_doomed = plug_get_flag(o, MEMBER.doomed),
+                               .is_in_preview = plug_get_flag(o, MEMBER.inPreview),
                                .origin = prj_take_text(o, MEMBER.origin)};
 }
 
@@ -267,6 +272,7 @@ static char *encode_book(const struct prj_book *b)
     prj_put_number(o, BOOK.seen, b->seen_ms);
     prj_put_number(o, BOOK.last, b->last_number);
     prj_put_flag(o, BOOK.down, b->is_down);
+    prj_put_flag(o, BOOK.previewParent, b->is_preview_parent);
     prj_put_text(o, BOOK.chore, chore_names[b->chore]);
     prj_put_text(o, BOOK.choreAuthor, b->chore_author);
     prj_put_text(o, BOOK.problem, b->problem);
@@ -282,6 +288,7 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
                            .seen_ms = plug_get_number(o, BOOK.seen),
                            .last_number = (uint32_t)plug_get_number(o, BOOK.last),
                            .is_down = plug_get_flag(o, BOOK.down),
+                           .is_preview_parent = plug_get_flag(o, BOOK.previewParent),
                            .chore = prj_take_word(o, BOOK.chore, chore_names),
                            .chore_author = prj_take_text(o, BOOK.choreAuthor),
                            .problem = prj_take_text(o, BOOK.problem)};

@@ -3,6 +3,7 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'project.c', 'pulls.c', 'recorder.c', 'removal.c', 'rollback.c', 'selection.c', 'setting_owners.c', 'survey.c',
     'previews/codec_preview.c',
     'previews/expiry.c',
+    'previews/parents.c',
     'previews/reaper.c',
     'releases/booking.c',
     'releases/job_files.c',

@@ -4,6 +4,7 @@
 #include "codec_records.h"
 #include "kit/texts.h"
 #include "previews/expiry.h"
+#include "previews/parents.h"
 #include "pulls.h"
 #include "releases/record.h"
 
@@ -115,6 +116,7 @@ static void add_fact(struct recording *w, struct prj_fact f)
             f.is_prelude = n->type == PRJ_NOTE_PRELUDE;
         }
     }
+    f.is_in_preview = prj_is_in_inner_preview(w->j, f.id);
     MU_VEC_PUSH(&w->facts, f);
 }
 
@@ -250,7 +252,7 @@ static void record_facts(struct recording *w)
                                    .author = n->author,
                                    .deployment = n->deployment,
                                    .at_ms = n->at_ms};
-        if (n->type == PRJ_NOTE_CLOSING) {
+        if (n->type == PRJ_NOTE_CLOSING && !prj_are_in_inner_previews(j, &n->ids)) {
             MU_VEC_PUSH(&w->facts, f);
         }
     }
@@ -512,6 +514,7 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
         return rc;
     }
     record_facts(&w);
+    prj_parent_settle(j);
     for (size_t i = 0; i < j->notes.count; i++) {
         const struct prj_note *n = &j->notes.v[i];
         if (n->type == PRJ_NOTE_LISTING ||

@@ -4,6 +4,7 @@
 #include "apps/app_secrets.h"
 #include "codec_records.h"
 #include "notes.h"
+#include "previews/parents.h"
 #include "recorder.h"
 
 /* Each project takes a survey while all clients wait. Further ones catch up later, and
@@ -80,6 +81,9 @@ void rel_booking_begin(struct rel_record *r)
 
 static void commit_in_book(const struct rel_record *r, struct prj_project *j)
 {
+    if (prj_are_in_inner_previews(j, &r->changes.ids)) {
+        return;
+    }
     const struct prj_label label = prj_label_in(&r->label, j->id);
     for (size_t i = 0; i < r->changes.secrets.count; i++) {
         if (prj_is_secret_of(j->id, r->changes.secrets.v[i].name)) {
