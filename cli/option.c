@@ -135,7 +135,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_PRUNE] =
         {"prune", 0, NULL, CLI_NOTHING,
          "Delete the apps, pods and jobs that are not in the files, within the groups "
-         "that the files or --group name. Those with persistent volumes are kept."},
+         "that the files or --group name. Those with persistent volumes are kept, "
+         "but Compose services among them stop."},
     [CLI_OWN_GROUP] =
         {"group", 0, "ID", CLI_APP,
          "Treat the files as the complete list of this group's apps, even if no file "

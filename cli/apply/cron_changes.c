@@ -37,7 +37,8 @@ static int refuse_both_forms(struct cli_session *s, const json_t *app)
         "Nothing is changed, because %s would run both as a service and as a cron job.",
         id);
     if (cli_is(app, "action", "unlisted") &&
-        json_is_true(json_object_get(app, "hasVolumes"))) {
+        json_is_true(json_object_get(app, "hasVolumes")) &&
+        !json_is_true(json_object_get(app, "retirable"))) {
         mu_auto_free char *scale = cli_advice_for_app(s, "scale", id);
         cli_hint(s, "Stop the service first: %s%s0", scale,
                  s->wishes != NULL ? "=" : " ");

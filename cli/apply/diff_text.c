@@ -126,6 +126,17 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
            restarts = json_array_size(tasks);
     bool is_new = cli_is(app, "action", "create"),
          stays = !is_new && !cli_is(app, "action", "delete");
+    if (cli_is(app, "action", "retire")) {
+        cli_say(s, "remove %s (its volumes stay)", id);
+        return;
+    }
+    if (cli_is(app, "action", "unexpose")) {
+        cli_say(s,
+                "free the public ports and domains of %s, which is stopped and not in "
+                "the files",
+                id);
+        return;
+    }
     if (is_in_summary(s, app)) {
         return;
     }
@@ -356,10 +367,17 @@ void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff)
     }
     json_array_foreach (json_object_get(diff, "apps"), i, one) {
         const char *id = cli_text(one, "id");
-        if (!cli_is(one, "action", "unlisted")) {
+        if (!cli_is(one, "action", "unlisted") ||
+            json_is_true(json_object_get(one, "volumesOnly"))) {
             continue;
         }
-        if (json_is_true(json_object_get(one, "hasVolumes"))) {
+        if (json_is_true(json_object_get(one, "retirable"))) {
+            cli_hint(s,
+                     "%s is not in the files. It %s, unless you add %s, which keeps its "
+                     "volumes.",
+                     id, cli_integer(one, "instances") > 0 ? "keeps running" : "stays",
+                     prune);
+        } else if (json_is_true(json_object_get(one, "hasVolumes"))) {
             cli_hint(s,
                      "%s is not in the files. It has persistent volumes, so only 'muster "
                      "app delete %s' deletes it.",

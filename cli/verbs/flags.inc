@@ -27,7 +27,8 @@ VERB_FLAG(VERB_WITH_DEPS, "include-deps", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_BUILD_DEPS, "with-dependencies", 0, NULL, CLI_NOTHING,
           "Also include the services' dependencies.")
 VERB_FLAG(VERB_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
-          "Delete the project's apps and jobs that are not in the Compose file.")
+          "Remove the project's apps and jobs that are not in the Compose file. Their "
+          "volumes are kept.")
 VERB_FLAG(VERB_DOWN_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
           "Include apps and jobs that are not in the Compose files. Their volumes are "
           "kept.")

@@ -23,6 +23,13 @@ static inline bool plug_is_retired_owner(const struct mu_app *app)
            app->disk_count > 0 && mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
 }
 
+/* A holder of a Compose project, or a removed service that still has volumes. */
+static inline bool plug_only_owns_volumes(const struct mu_app *app)
+{
+    return mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL &&
+           (app->holds_only || app->instances == 0);
+}
+
 /* A CLI before 0.5.0 writes a retired owner without `networks`, which means the host's.
  * It has an image and persistent volumes, and nothing else of a service. */
 static inline bool plug_is_older_retired_owner(const struct mu_app *app)

@@ -2,10 +2,12 @@
 marathon_sources = files(
     'apply/apply.c',
     'apply/codec_report.c',
+    'apply/codec_retired.c',
     'apply/delays.c',
     'apply/manual_settings.c',
     'apply/older_files.c',
     'apply/older_owners.c',
+    'apply/orphans.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

@@ -5,8 +5,10 @@
 
 #include <muster/json_writer.h>
 
+#include "apply/orphans.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/guards.h"
+#include "apps/applying/owners.h"
 #include "apps/compose_service.h"
 #include "apps/task_key.h"
 #include "definitions/changes/codec_differences.h"
@@ -24,6 +26,7 @@ enum { TASKS_AT_ONCE = 64 };
 struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
+    const struct mrt_plan *plan;
     const struct mu_pairs *dropped;
     const struct mrt_item *item;
     char *failed_in; /* the running deployment in which the item has failed; NULL: none */
@@ -215,26 +218,41 @@ static void write_manual(struct report *r)
     mu_strings_release(&dropped);
 }
 
-static void write_item(struct report *r)
+/* The request has no definition for an orphan, so a client must not see an update. */
+static const char *action_of(const struct mrt_plan *p, const struct mrt_item *item)
 {
     static const char *const actions[] = {
         [MRT_STAYS] = "none",     [MRT_CREATED] = "create",
         [MRT_UPDATED] = "update", [MRT_REDEPLOYED] = "redeploy",
         [MRT_DELETED] = "delete", [MRT_UNLISTED] = "unlisted",
     };
+    if (plug_is_listed(&p->retired, item->id)) {
+        return "retire";
+    }
+    return plug_is_listed(&p->unexposed, item->id) ? "unexpose" : actions[item->fate];
+}
+
+static void write_item(struct report *r)
+{
     const struct mrt_item *item = r->item;
     const struct mu_app *app = item->settled != NULL ? item->settled : item->stored;
     bool is_pod = app->pod != NULL;
     mu_jw_object_begin(&r->w);
     mu_jw_kv_string(&r->w, "id", item->id);
     mu_jw_kv_string(&r->w, "kind", is_pod ? "pod" : "app");
-    mu_jw_kv_string(&r->w, "action", actions[item->fate]);
+    mu_jw_kv_string(&r->w, "action", action_of(r->plan, item));
     mu_jw_kv_int(&r->w, "instances", app->instances);
     if (item->gains_only_defaults) {
         mu_jw_kv_bool(&r->w, "onlyDefaults", true);
     }
     if (app->disk_count > 0) {
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
+    }
+    if (plug_only_owns_volumes(app)) {
+        mu_jw_kv_bool(&r->w, "volumesOnly", true);
+    }
+    if (item->fate == MRT_UNLISTED && mrt_orphan_is_retirable(r->plan, app)) {
+        mu_jw_kv_bool(&r->w, "retirable", true);
     }
     write_manual(r);
     r->running = 0;
@@ -296,7 +314,7 @@ void mrt_report_write(const struct mrt_plan *p,
                       const struct mu_command_result *result,
                       struct mu_buf *out)
 {
-    struct report r = {.v = v, .dropped = &p->dropped};
+    struct report r = {.v = v, .plan = p, .dropped = &p->dropped};
     mu_jw_init(&r.w, out);
     mu_jw_object_begin(&r.w);
     mu_jw_kv_bool(&r.w, "changed", mrt_plan_changes(p));

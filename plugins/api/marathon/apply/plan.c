@@ -7,6 +7,7 @@
 #include "apply/manual_settings.h"
 #include "apply/older_files.h"
 #include "apply/older_owners.h"
+#include "apply/orphans.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/guards.h"
@@ -227,10 +228,32 @@ const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token)
     return NULL;
 }
 
+static int plan_orphans(struct mrt_plan *p, const struct plug_viewer *v)
+{
+    struct mrt_apps all = {0};
+    int rc = p->named_groups.count > 0
+                 ? mrt_find_apps_below(v, group_around_named(p), &all)
+                 : 0;
+    for (size_t i = 0; i < all.count; i++) {
+        mrt_orphan_plan(p, all.v[i]);
+    }
+    mrt_apps_release(&all);
+    return rc;
+}
+
 int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v)
 {
-    int rc = mrt_manual_keep(&p->batch, v, (p->allowed & PLUG_GUARD_MANUAL_SETTINGS) != 0,
-                             p->prunes, &p->dropped);
+    for (size_t i = 0; i < p->batch.group_count; i++) {
+        mu_strings_add(&p->named_groups, p->batch.groups[i].id);
+    }
+    sort_texts(&p->named_groups);
+    sort_texts(&p->batch.kept);
+    int rc = plan_orphans(p, v);
+    if (rc < 0) {
+        return rc;
+    }
+    rc = mrt_manual_keep(&p->batch, v, (p->allowed & PLUG_GUARD_MANUAL_SETTINGS) != 0,
+                         p->prunes, &p->dropped);
     if (rc < 0) {
         return rc;
     }
@@ -240,11 +263,6 @@ int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v)
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
 {
     struct mu_strings existing = {0};
-    for (size_t i = 0; i < p->batch.group_count; i++) {
-        mu_strings_add(&p->named_groups, p->batch.groups[i].id);
-    }
-    sort_texts(&p->named_groups);
-    sort_texts(&p->batch.kept);
     int rc = find_given(p, v);
     rc = rc < 0 ? rc : find_unlisted(p, v, &existing);
     rc = rc < 0 ? rc : plan_groups(p, v, &existing);
@@ -382,6 +400,8 @@ void mrt_plan_destroy(struct mrt_plan *p)
     mu_strings_release(&p->new_groups);
     mu_strings_release(&p->enforcing);
     mu_strings_release(&p->lenient);
+    mu_strings_release(&p->retired);
+    mu_strings_release(&p->unexposed);
     mu_pairs_release(&p->dropped);
     free(p->trial_text);
     mu_buf_release(&p->hazards);

@@ -57,7 +57,8 @@ struct mrt_plan {
     struct mrt_item *items;
     size_t item_count, item_cap;
     struct mu_strings new_groups, enforcing,
-        lenient;             /* as in struct mu_command_request */
+        lenient;                          /* as in struct mu_command_request */
+    struct mu_strings retired, unexposed; /* the ids that orphans.h adds to the batch */
     struct mu_pairs dropped; /* app's id -> a manual setting that the request removes */
     /* It stands for the stored versions of all apps that the request could overwrite. */
     char token[MRT_TOKEN_TEXT];
@@ -71,11 +72,12 @@ struct mrt_plan {
     struct mrt_shown shown;
 };
 
-/* Add to the given definitions what they inherit from the stored ones. Call this once,
- * before permissions are checked: a deployer may repeat an administrator's app only if it
- * is unchanged. It may add faults to p->batch. Returns 0, or the error of a view. */
+/* Add the definitions of orphans, and what all definitions inherit from the stored ones.
+ * Set the members up to named_groups first. Call this once, before permissions are
+ * checked: a deployer may repeat an administrator's app only if it is unchanged. It may
+ * add faults to p->batch. Returns 0, or the error of a view. */
 int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v);
-/* Look up the stored state. Set the members up to named_groups first. Returns 0, or the
+/* Look up the stored state, after mrt_plan_complete(). Returns 0, or the
  * error of a view. */
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v);
 /* Take the result of the dry run, which had all of batch.apps. */
