@@ -78,6 +78,12 @@ void cli_keep_below(json_t *rows, const char *group, const char *const *members)
     }
 }
 
+bool cli_row_is_service(const json_t *row)
+{
+    return !json_is_true(json_object_get(row, "holdsOnly")) &&
+           !json_is_true(json_object_get(row, "retired"));
+}
+
 const char *cli_why_kind(const json_t *task)
 {
     const char *kind = cli_text(task, "why_kind");

@@ -22,6 +22,8 @@ bool cli_is_below(const char *id, const char *group);
 /* Remove the rows that do not concern the group, as a user has typed it. Each of the
  * `members` of a row may hold an id or a list of ids. NULL ends `members`. */
 void cli_keep_below(json_t *rows, const char *group, const char *const *members);
+/* False for a row of /muster/apps that only owns volumes. */
+bool cli_row_is_service(const json_t *row);
 /* The kind of a task's member `why`: "wait", "check" and so on. */
 const char *cli_why_kind(const json_t *task);
 

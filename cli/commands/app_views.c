@@ -134,11 +134,6 @@ static char *describe_program(const json_t *row)
                         cmd);
 }
 
-static bool holds_only(const json_t *row)
-{
-    return json_is_true(json_object_get(row, "holdsOnly"));
-}
-
 /* Add the row of an app. The last column shows why the app is in its state, because
  * people look for that first. If there is no problem, the column shows the app's program,
  * by which people recognise the app. */
@@ -176,7 +171,7 @@ static void add_app(struct cli_table *t, const json_t *row)
     cli_table_add(t, CLI_BOLD, cli_text(row, "id"));
     cli_table_add(t, cli_is(row, "outage", "down") ? CLI_RED : colour_of(status),
                   status_word(row));
-    if (holds_only(row)) {
+    if (!cli_row_is_service(row)) {
         cli_table_add(t, CLI_DIM, "volumes");
     } else {
         cli_table_addf(t, CLI_PLAIN, "%d/%d", (int)cli_integer(row, "running"),
@@ -391,7 +386,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     cli_say(s, "%-10s %s", "Status", status_word(row));
     say_why(s, row);
     /* Without health checks, the number of healthy instances is unknown. */
-    if (holds_only(row)) {
+    if (!cli_row_is_service(row)) {
         cli_say(s, "%-10s none, because the app only holds volumes", "Instances");
     } else if (json_is_true(json_object_get(row, "has_checks"))) {
         cli_say(s, "%-10s %d of %d running, %d healthy, %d unhealthy", "Instances",
@@ -593,7 +588,7 @@ int cli_app_why(struct cli_session *s)
         int wanted = (int)cli_integer(row, "instances");
         if (json_object_get(row, "outage_why") != NULL) {
             cli_say(s, "%s.", cli_text(row, "outage_why"));
-        } else if (holds_only(row)) {
+        } else if (!cli_row_is_service(row)) {
             cli_say(s, "%s is %s.", id, state);
         } else if (running > wanted) {
             cli_say(s, "%s is %s. It runs %d instead of %d instances.", id, state,

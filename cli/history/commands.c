@@ -191,7 +191,7 @@ int cli_app_stats(struct cli_session *s)
     /* A project gets the graphs of each service. */
     for (size_t i = 0; i < json_array_size(rows) && status == CLI_DONE; i++) {
         const json_t *row = json_array_get(rows, i);
-        if (json_is_true(json_object_get(row, "holdsOnly"))) {
+        if (!cli_row_is_service(row)) {
             continue;
         }
         if (!s->wants_json) {

@@ -111,6 +111,9 @@ static char *format_trigger(const json_t *job)
             "%s (%s)%s", cli_text(schedule, "cron"), cli_text(schedule, "timezone"),
             json_is_false(json_object_get(schedule, "enabled")) ? ", disabled" : "");
     }
+    if (json_is_true(json_object_get(job, "internal"))) {
+        return mu_xstrdup("by Muster");
+    }
     if (json_array_size(parents) == 0) {
         return mu_xstrdup(json_is_true(json_object_get(job, "once")) ? "once"
                                                                      : "by hand");

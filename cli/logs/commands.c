@@ -36,7 +36,7 @@ static int search_each_app(struct cli_session *s, const json_t *apps, const json
     const json_t *row;
     int status = CLI_DONE;
     json_array_foreach (apps, i, row) {
-        if (status != CLI_USAGE && !json_is_true(json_object_get(row, "holdsOnly"))) {
+        if (status != CLI_USAGE && cli_row_is_service(row)) {
             int own = cli_search_logs(s, cli_text(row, "id"));
             status = status != CLI_DONE ? status : own;
         }

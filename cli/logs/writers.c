@@ -117,7 +117,7 @@ static json_t *list_jobs_below(struct writer_search *q, const char *path)
         for (char *dot; (dot = strchr(own, '.')) != NULL;) {
             *dot = '/';
         }
-        if (cli_is_below(own, path)) {
+        if (cli_is_below(own, path) && !json_is_true(json_object_get(job, "internal"))) {
             (void)json_object_set_new(job, "path", json_string(own));
             (void)json_array_append(found, job);
         }
@@ -128,6 +128,12 @@ static json_t *list_jobs_below(struct writer_search *q, const char *path)
 json_t *cli_jobs_below(struct cli_session *s, const char *path)
 {
     return list_jobs_below(&(struct writer_search){.s = s}, path);
+}
+
+const json_t *cli_job_of_service(const json_t *jobs, const char *path)
+{
+    const json_t *job = cli_find(jobs, "path", path);
+    return json_is_true(json_object_get(job, "once")) ? NULL : job;
 }
 
 static void find_job_writers(struct writer_search *q, const char *id)
@@ -163,7 +169,7 @@ int cli_writers_each(struct cli_session *s,
     for (size_t i = 0, k; i < paths->count; i++) {
         json_auto_t *group = ask_for_writers(&q, "/muster/apps?group=", paths->v[i]);
         json_array_foreach (json_object_get(group, "apps"), k, row) {
-            if (!json_is_true(json_object_get(row, "holdsOnly"))) {
+            if (cli_row_is_service(row)) {
                 find_app_writers(&q, cli_text(row, "id"));
             }
         }

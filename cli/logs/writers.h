@@ -22,8 +22,12 @@ int cli_writers_each(struct cli_session *s,
                      bool is_repeated,
                      cli_writer_cb cb,
                      void *arg);
-/* The rows of /muster/jobs?brief=true at or below the path, each with its "path". The
+/* The rows of /muster/jobs?brief=true at or below the path, each with its "path", and
+ * without the jobs that Muster has created for itself. The
  * caller owns the list. */
 json_t *cli_jobs_below(struct cli_session *s, const char *path);
+/* Lend the one of those rows that a service has become, or NULL. A one-off job may have
+ * the path of an app, and is never a service. */
+const json_t *cli_job_of_service(const json_t *jobs, const char *path);
 
 #endif

@@ -69,7 +69,7 @@ static char *short_commit(const json_t *release)
 static void
 put_release_changes(const json_t *release, const char *project, struct mu_buf *out)
 {
-    size_t i, k;
+    size_t i, k, shown = 0;
     const json_t *change, *detail;
     (void)mu_buf_puts(out, cli_text(release, "kind"));
     if (cli_integer(release, "restores") > 0) {
@@ -77,20 +77,25 @@ put_release_changes(const json_t *release, const char *project, struct mu_buf *o
     }
     json_array_foreach (json_object_get(release, "changes"), i, change) {
         const char *id = cli_text(change, "id");
-        (void)mu_buf_printf(out, "%s%s %s%s", i == 0 ? ": " : "; ",
-                            cli_text(change, "action"),
+        bool is_removal = has_project_flag(change, "retired");
+        if (has_project_flag(change, "holder")) {
+            continue;
+        }
+        (void)mu_buf_printf(out, "%s%s %s%s", shown++ == 0 ? ": " : "; ",
+                            is_removal ? "remove" : cli_text(change, "action"),
                             cli_is(change, "kind", "job") ? "job " : "",
                             cli_is_below(id, project) && strcmp(id, project) != 0
                                 ? id + strlen(project) + 1
                                 : id);
-        json_array_foreach (json_object_get(change, "changes"), k, detail) {
+        const json_t *details = is_removal ? NULL : json_object_get(change, "changes");
+        json_array_foreach (details, k, detail) {
             (void)mu_buf_printf(out, "%s%s", k == 0 ? " (" : ", ",
                                 cli_text(detail, "member"));
         }
         (void)mu_buf_puts(out, k > 0 ? ")" : "");
     }
     json_array_foreach (json_object_get(release, "secrets"), k, change) {
-        (void)mu_buf_printf(out, "%sset secret %s", i + k == 0 ? ": " : "; ",
+        (void)mu_buf_printf(out, "%sset secret %s", shown + k == 0 ? ": " : "; ",
                             json_string_value(change));
     }
 }
@@ -321,9 +326,9 @@ int cli_project_why(struct cli_session *s, const char *id, json_t *project)
     const char *word = s->args.words.v[0];
     for (size_t i = 0; i < json_array_size(rows) && status == CLI_DONE; i++) {
         const json_t *row = json_array_get(rows, i);
-        /* A holder of volumes is not in the Compose file, so only its problems matter. */
-        if (s->wishes != NULL && has_project_flag(row, "holdsOnly") &&
-            cli_is(row, "status", "running")) {
+        /* An owner of volumes is not in the Compose file, so only its problems matter. */
+        if (s->wishes != NULL && !cli_row_is_service(row) &&
+            (cli_is(row, "status", "running") || cli_is(row, "status", "suspended"))) {
             continue;
         }
         s->args.words.v[0] = cli_text(row, "id");

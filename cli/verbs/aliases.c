@@ -93,7 +93,7 @@ static int explain_app_or_job(struct cli_session *s)
 {
     const char *id = s->args.words.v[0];
     json_auto_t *jobs = cli_jobs_below(s, id);
-    return cli_find(jobs, "path", id) != NULL ? cli_job_runs(s) : cli_app_why(s);
+    return cli_job_of_service(jobs, id) != NULL ? cli_job_runs(s) : cli_app_why(s);
 }
 
 int verb_why(struct verb *v)

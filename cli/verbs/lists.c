@@ -147,7 +147,8 @@ static json_t *row_of_project(const json_t *project)
 {
     MU_AUTO_BUF(status, 256);
     int active = (int)cli_integer(project, "active"),
-        idle = (int)cli_integer(project, "services") - active;
+        idle = (int)(cli_integer(project, "services") - cli_integer(project, "retired")) -
+               active;
     int number = (int)cli_integer(json_object_get(project, "release"), "number");
     if (cli_is(project, "state", "down") || cli_is(project, "state", "removing")) {
         (void)mu_buf_puts(&status, cli_text(project, "state"));
@@ -184,6 +185,7 @@ int verb_ls(struct verb *v)
     int status = cli_project_list(v->s, &answer);
     json_array_foreach (json_object_get(answer, "projects"), i, project) {
         if (strstr(cli_text(project, "id"), name) != NULL &&
+            !json_is_true(json_object_get(project, "previewParent")) &&
             (verb_has(v, VERB_ALL) || cli_is(project, "state", "running"))) {
             (void)json_array_append_new(rows, row_of_project(project));
         }
@@ -379,7 +381,7 @@ static int gather_rows(struct verb *v, json_t *rows)
     bool is_down = cli_is(project, "state", "down"),
          is_whole = v->wishes.service_count == 0;
     json_array_foreach (apps, i, row) {
-        if (status != CLI_DONE || json_is_true(json_object_get(row, "holdsOnly")) ||
+        if (status != CLI_DONE || !cli_row_is_service(row) ||
             (is_down && cli_is(row, "status", "suspended")) ||
             (!is_whole && json_object_get(named, cli_text(row, "id")) == NULL)) {
             continue;

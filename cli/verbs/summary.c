@@ -165,7 +165,7 @@ static const char *state_of_job_service(const json_t *job)
 static void add_summary_row(struct up_summary *u, const char *service)
 {
     const char *id = cli_text(json_object_get(u->v->outline, "ids"), service);
-    const json_t *job = cli_find(u->jobs, "path", id);
+    const json_t *job = cli_job_of_service(u->jobs, id);
     cli_table_add(&u->table, CLI_BOLD, service);
     if (job != NULL) {
         cli_table_add(&u->table, CLI_PLAIN, state_of_job_service(job));

@@ -66,6 +66,12 @@ struct job {
     int64_t version_ms;
 };
 
+/* Has a plugin created the job for its own work, such as the test of a backup? */
+static inline bool job_is_internal(const struct job *j)
+{
+    return j->agent_id != NULL;
+}
+
 /* Create a job with one reference, and with zeroed members. */
 struct job *job_create(void);
 struct job *job_ref(const struct job *j);

@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 
+import client
 import cluster
 import people_kit
 from applying import Repository
@@ -215,6 +216,39 @@ def a_deployer_cannot_remove_the_data_of_an_admins_service():
         has(r.volumes(), {"rows", "dir-dumps"}, "the dropped volume stays")
 
 
+def an_orphan_keeps_its_volume_and_frees_its_port():
+    with client.Site().running() as site:
+        token = site.admin("token", "create", "ci", "--role=deployer", "--apps=/shop", "--ports=8000").stdout.strip()
+        env = {**os.environ, "MUSTER_URL": client.URL, "MUSTER_CA": str(site.project / "ca.pem"), "MUSTER_TOKEN": token}
+
+        def compose(line, name, status=0, says=""):
+            """The file has only this service. It serves its name, once for each start on its volume."""
+            web = service(f"{name}:/r", ports=["8000:80"], command=["sh", "-c", f"echo {name} >>/r/index.html; exec httpd -f -p 80 -h /r"])
+            del web["network_mode"]
+            (site.project / "compose.yaml").write_text(json.dumps({"name": "shop", "services": {name: web}, "volumes": {name: {}}}))
+            done = client.run([client.MUSTER, "compose", *line.split()], status, cwd=site.project, env=env)
+            check(says in done.stdout + done.stderr, f"{line} says {says!r}", done)
+            return done.stdout + done.stderr
+
+        def serves(*words):
+            wait(lambda: tuple(cluster.request(8000, "GET", "/")[2].split()) == words, f"the port serves {words}")
+
+        compose("up --wait", "before")
+        compose("up --wait", "after", 1, "--remove-orphans")
+        compose("up --wait --remove-orphans", "after", says="remove /shop/before")
+        serves("after")
+        for line in "up --wait --remove-orphans", "up --wait", "ps -a", "why":
+            check("before" not in compose(line, "after"), "the owner of the volume is no service", line)
+        check("remove before" in compose("releases", "after").splitlines()[1], "a second removal is no release")
+        compose("rollback", "after")
+        serves("before", "before")
+        compose("down --remove-orphans", "after")
+        compose("up --wait", "after", says="free the public ports and domains of /shop/before")
+        serves("after", "after")
+        compose("up --wait --remove-orphans", "before")
+        serves("before", "before", "before")
+
+
 def a_removed_service_does_not_start_empty():
     with Cluster() as c:
         r = Shop(c)
@@ -370,7 +404,7 @@ def a_run_says_how_to_fetch_its_files():
 
 
 if __name__ == "__main__":
-    cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, *cluster.if_long(
+    cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,

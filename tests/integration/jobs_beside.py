@@ -214,6 +214,7 @@ def the_check_of_a_backup_gets_the_copy_and_no_secret(c):
         said = muster(c, "volume", "verify", owner["id"], status=int(kind == "db"))
         job = "trial.db.run1" if kind == "db" else f"trial.{kind}"
         check(kind != "db" or "status 3" in said and f"muster job logs {job} " in said, "a failure has the status and the way to the output", said)
+        check(c.get(f"/muster/jobs/{job}").get("internal") and "saw" not in muster(c, "compose", "-p", "trial", "logs"), "the check is no job of the project")
         output = muster(c, "job", "logs", job)
         check("saw 1234 variable row file end\n" in output, "the check has the app's user, paths and plain settings", output)
         check(kind != "docker" or re.search(r"net net:\S+ [01]\n", output) and os.readlink("/proc/self/ns/net") not in output, "it has a network without routes", output)

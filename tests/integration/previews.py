@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 
 import yaml
@@ -74,6 +75,8 @@ def the_preview_is_isolated(team):
     shown = team.muster("app show pr/12/web --json")
     check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares nothing, and stores no password", shown)
     check('"enabled": false' in team.muster("job show pr.12.report --json"), "its schedule is off")
+    check([line.split()[0] for line in team.muster("compose ls -a").splitlines()[1:]] == ["pr/12"], "the group around it is no project")
+    check(json.loads(team.muster("app show pr --json")).get("release") is None, "that group has no releases")
     check(" UTC" in team.muster("compose ls") and "Expires" in team.muster("app show pr/12"), "the CLI shows the expiry")
 
 
@@ -101,6 +104,8 @@ def a_pull_request_gets_a_preview():
         team.compose("up -d", None, "Add --expires")
         team.compose("up --wait --expires 3d")
         viewers_see_no_hash(team)
+        logs = list(site.host.dir.rglob("plugins.log"))
+        check(logs and not any(re.search(rb'password\W+(first|second)', log.read_bytes()) for log in logs), "no release record has a password", logs)
         for _ in cluster.if_long("the second day"):
             team.muster("diff -f compose.yaml -f compose.preview.yaml --name pr/12")
             check(team.compose("run --rm -T web cat /data/index.html").split() == ["one", "two"], "a one-off container has the preview's volume")

@@ -274,6 +274,9 @@ void jap_write_job(struct mu_jw *w,
     mrt_compose_summary_write(w, shown);
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);
+    if (job_is_internal(job)) {
+        mu_jw_kv_bool(w, "internal", true);
+    }
     jap_write_times(w, rq->api, job, row->next_ms, next_count);
     mu_jw_kv_string(w, "waitsFor", jap_visible_wait(&rq->viewer, row));
     write_wait_kind(w, row->waits_for, row->wait);
@@ -332,6 +335,9 @@ void jap_write_brief_job(struct mu_jw *w,
     mu_jw_kv_string(w, "id", job->id);
     if (job->is_once) {
         mu_jw_kv_bool(w, "once", true);
+    }
+    if (job_is_internal(job)) {
+        mu_jw_kv_bool(w, "internal", true);
     }
     if (job->schedule.id != NULL) {
         plug_kv_object(w, "schedule");

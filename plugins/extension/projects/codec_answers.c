@@ -130,8 +130,19 @@ static json_t *change_value(struct answering *a, const struct prj_change *c)
                               prj_job_at(j, c->id, c->after_ms))
             : app_differences(a, prj_app_at(j, c->id, c->before_ms), c->count_before,
                               prj_app_at(j, c->id, c->after_ms), c->count_after);
-    return step_value(prj_is_job(c->id) ? "job" : "app", c->id, prj_event_names[c->event],
-                      changes);
+    json_t *step = step_value(prj_is_job(c->id) ? "job" : "app", c->id,
+                              prj_event_names[c->event], changes);
+    const struct mu_app *before = prj_app_at(j, c->id, c->before_ms),
+                        *after = prj_app_at(j, c->id, c->after_ms);
+    const struct prj_app *present = prj_survey_app(&j->survey, c->id);
+    if ((present != NULL && present->now->holds_only) ||
+        (before != NULL && before->holds_only)) {
+        json_object_set_new(step, "holder", json_true());
+    } else if (before != NULL && after != NULL && plug_is_retired_owner(after) &&
+               !plug_is_retired_owner(before)) {
+        json_object_set_new(step, "retired", json_true());
+    }
+    return step;
 }
 
 /* The files and variables of all apps and jobs that the release has changed, or NULL. */
@@ -216,8 +227,9 @@ static const char *state_of(const struct prj_book *b, const struct prj_tally *t)
     if (t->wanted == 0 && b->is_down) {
         return "down";
     }
-    return t->wanted > 0 || (t->services == 0 && t->jobs > 0 && !has_paused) ? "running"
-                                                                             : "stopped";
+    return t->wanted > 0 || (t->services == t->retired && t->jobs > 0 && !has_paused)
+               ? "running"
+               : "stopped";
 }
 
 json_t *prj_row_answer(const struct prj_project *j,
@@ -226,12 +238,13 @@ json_t *prj_row_answer(const struct prj_project *j,
 {
     struct answering a = {.j = j, .v = v};
     const struct prj_release *last = prj_book_numbered(&j->book, j->book.last_number);
-    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*, s:o*}", "id",
+    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*, s:o*, s:o*, s:o*}", "id",
                      plug_string(j->id), "state", state_of(&j->book, t), "compose",
                      t->is_compose, "services", (int)t->services, "active",
                      (int)t->active, "jobs", (int)t->jobs, "release",
                      last != NULL ? release_value(&a, last, false) : NULL, "preview",
-                     prj_preview_encode(j));
+                     prj_preview_encode(j), "retired", optional_number(t->retired),
+                     "previewParent", j->book.is_preview_parent ? json_true() : NULL);
 }
 
 static void name_edit(void *arg, const char *member, json_t *before, json_t *after)
@@ -477,7 +490,7 @@ static json_t *app_step_value(struct answering *a, const struct prj_app_step *s)
 {
     static const char *const verbs[] = {"stop",   "start",  "restart", "stop",
                                         "update", "delete", "stop"};
-    if (s->verb == PRJ_VERB_STRIP && prj_only_owns_volumes(s->before)) {
+    if (s->verb == PRJ_VERB_STRIP && plug_only_owns_volumes(s->before)) {
         return step_value("app", prj_app_step_id(s), "update", NULL);
     }
     if (s->verb != PRJ_VERB_RESTORE) {

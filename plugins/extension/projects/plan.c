@@ -187,7 +187,7 @@ static void plan_start(const struct prj_member *m,
                        bool starts_all,
                        struct prj_plan *plan)
 {
-    if (prj_only_owns_volumes(app)) {
+    if (plug_only_owns_volumes(app)) {
         if (is_named) {
             prj_plan_warn(plan, mu_xasprintf("%s was removed, and only keeps its "
                                              "volumes. Use 'muster compose up'.",

@@ -478,7 +478,7 @@ static void list_volume_names(void *arg, const void *row)
 /* A volume that the step brings back although a removal has deleted it, or NULL. */
 static const char *find_deleted_volume(const struct prj *p, const struct prj_app_step *s)
 {
-    if (s->before == NULL || !prj_only_owns_volumes(s->before)) {
+    if (s->before == NULL || !plug_only_owns_volumes(s->before)) {
         return NULL;
     }
     struct mu_strings present = {0};

@@ -42,7 +42,7 @@ static bool is_selected(const struct selection *s, const char *id)
 static bool is_in_reach(const struct selection *s, const struct mu_app *app)
 {
     return is_selected(s, app->id) ||
-           (prj_only_owns_volumes(app) && mrt_is_below(app->id, s->j->id) &&
+           (plug_only_owns_volumes(app) && mrt_is_below(app->id, s->j->id) &&
             strchr(app->id + strlen(s->j->id) + 1, '/') == NULL &&
             prj_may_change(s->v, app->id));
 }
@@ -252,7 +252,7 @@ static void name_retained_volumes(void *arg, const void *row)
 static void plan_owner(struct division *d)
 {
     struct prj_plan *plan = d->s->plan;
-    if (prj_only_owns_volumes(d->app) && d->deleted.count == 0) {
+    if (plug_only_owns_volumes(d->app) && d->deleted.count == 0) {
         return;
     }
     PLUG_AUTO_APP *owner = owner_of_kept_volumes(d);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "apps/applying/owners.h"
 #include "apps/applying/project_keys.h"
 #include "apps/applying/projects.h"
 #include "definitions/app_id.h"
@@ -15,12 +14,6 @@ bool prj_is_of_compose(const struct mu_app *app)
 {
     return plug_same_text(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false") ||
            mu_pairs_get(&app->labels, "MUSTER_COMPOSE_HOLDER") != NULL;
-}
-
-bool prj_only_owns_volumes(const struct mu_app *app)
-{
-    return mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL &&
-           (app->holds_only || app->instances == 0);
 }
 
 char *prj_path_of(const char *id)
@@ -370,6 +363,7 @@ void prj_tally_app(struct prj_tally *t, const struct mu_app *app, uint32_t runni
     t->is_compose |= prj_is_of_compose(app);
     if (!app->holds_only) {
         t->services++;
+        t->retired += plug_only_owns_volumes(app);
         t->wanted += app->instances > 0;
         t->active += running > 0;
     }

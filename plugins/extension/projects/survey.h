@@ -3,6 +3,7 @@
 #ifndef PRJ_SURVEY_H
 #define PRJ_SURVEY_H
 
+#include "apps/applying/owners.h"
 #include "base/omap.h"
 #include "base/vec.h"
 #include "jobs/calls.h"
@@ -78,8 +79,6 @@ bool prj_secret_has_version(const struct prj_sources *from,
 
 bool prj_is_secret_of(const char *project, const char *name);
 bool prj_is_of_compose(const struct mu_app *app);
-/* A holder of a Compose project, or a removed service that still has volumes. */
-bool prj_only_owns_volumes(const struct mu_app *app);
 /* Add the projects around the app or job to the empty list `out`, outermost first. */
 void prj_projects_around(const char *id, struct mu_strings *out);
 /* The last one of those, which the caller frees, or NULL. */
@@ -97,6 +96,7 @@ int prj_job_authorize(const struct plug_viewer *v,
 
 struct prj_tally {
     uint32_t services, wanted, active, jobs;
+    uint32_t retired; /* among the services */
     bool is_compose;
 };
 void prj_tally_app(struct prj_tally *t, const struct mu_app *app, uint32_t running);

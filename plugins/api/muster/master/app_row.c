@@ -1,6 +1,7 @@
 /* See app_row.h. */
 #include "master/app_row.h"
 
+#include "apps/applying/owners.h"
 #include "definitions/json/members.h"
 #include "kit/json_members.h"
 #include "requests/answers.h"
@@ -98,6 +99,9 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     mu_jw_kv_int(w, "instances", app->holds_only ? 0 : app->instances);
     if (app->holds_only) {
         mu_jw_kv_bool(w, "holdsOnly", true);
+    }
+    if (plug_is_retired_owner(app)) {
+        mu_jw_kv_bool(w, "retired", true);
     }
     mu_jw_kv_int(w, "running", row->running);
     mu_jw_kv_int(w, "healthy", row->healthy);

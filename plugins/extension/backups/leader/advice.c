@@ -1,6 +1,7 @@
 /* See advice.h. */
 #include "leader/advice.h"
 
+#include "apps/applying/owners.h"
 #include "apps/mounts/mounts.h"
 #include "kit/alloc.h"
 #include "targets/targets.h"
@@ -25,7 +26,8 @@ static void note_unsaved(void *arg, const void *row)
         has_pin |= m->kind == PLUG_MOUNT_PIN && !m->is_borrowed;
         has_data |= m->kind == PLUG_MOUNT_DATA && !m->is_borrowed;
     }
-    if (!(has_data || has_pin) ||
+    /* No file has a place for the backup of a removed service. */
+    if (!(has_data || has_pin) || plug_is_retired_owner(app) ||
         !u->host->may(u->host, u->principal, MU_ACTION_VIEW_APPS, app->id)) {
         return;
     }

@@ -293,6 +293,7 @@ export interface AppRow extends Wait {
   why_lead?: string; // The part of `why` about the deployment's step and other apps.
   instances: number; // Desired number of instances.
   holdsOnly?: boolean; // The app only owns shared volumes, and runs no tasks.
+  retired?: boolean; // The app was a Compose service, and only keeps its volumes.
   running: number; // Number of running instances.
   healthy: number; // Number of instances that pass their health checks.
   unhealthy: number; // Number of instances that fail their health checks.
@@ -831,6 +832,7 @@ export interface BriefRun {
 export interface BriefJob {
   id: string; // Job ID.
   once?: boolean; // Whether this is a one-off job.
+  internal?: boolean; // Muster has created this one-off job for its own work, such as the test of a backup. Users cannot start it.
   schedule?: Schedule; // The job's schedule.
   dependencyCount?: number; // Number of jobs that this job depends on.
   nextAt?: string; // Next scheduled start time.
@@ -880,6 +882,7 @@ export interface Job {
   compose_summary?: Record<string, string[]>; // For a Compose service: its settings as lines of text, keyed by heading.
   version: string | null; // When the definition was stored.
   once: boolean; // Whether this is a one-off job.
+  internal?: boolean; // Muster has created this one-off job for its own work, such as the test of a backup. Users cannot start it.
   next: string[]; // Upcoming start times with their UTC offset. A list of jobs has only the next start time, and other responses have the next five.
   notes: string[]; // Remarks about the schedule.
   waitsFor: string | null; // What the job is waiting for.
@@ -937,12 +940,14 @@ export interface GroupedJob {
 export interface AppliedApp {
   id: string; // App or pod ID.
   kind: "app" | "pod"; // Type of the definition.
-  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request.
+  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted" | "retire" | "unexpose"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request. The last two concern Compose services that the request lacks: `retire` stops one and keeps its volumes, and `unexpose` takes the public ports and domains of a stopped one.
   instances: number; // Desired number of instances.
   onlyDefaults?: boolean; // The update only adds `quickFailover` or `keepSpread`, or records who owns a backup or domain.
   manualSettings?: string[]; // The settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path.
   droppedSettings?: string[]; // Manual settings that `force` or `prune` removes.
   hasVolumes?: boolean; // Whether the app has persistent volumes.
+  volumesOnly?: boolean; // The app is no service, and only keeps volumes of a Compose project.
+  retirable?: boolean; // With `prune`, the action of this unlisted app would be `retire`.
   version?: string; // The stored version.
   runsAgain?: boolean; // The app has `rerun` and has exited.
   deployment?: string; // ID of the deployment in progress.
@@ -955,7 +960,7 @@ export interface AppliedApp {
     host: string | null; // Host name.
   }[]; // The instances that restart.
   misfit?: string; // Why no host could run the new instances.
-  misfitKind?: "secrets_dir" | "needs_docker" | "other"; // Category of `misfit`. With `needs_docker`, an instance runs on a native host, and no Docker host can take its replacement.
+  misfitKind?: "secrets_dir" | "other"; // Category of `misfit`.
   unstoredSecrets?: string[]; // Secrets that the app uses but that are not in the secret store.
 }
 
@@ -964,12 +969,12 @@ export interface Applied {
   token: string; // Identifies the state that the request was compared with. Used for `expect`.
   knowsJobs: boolean; // Whether the leader supports `POST /muster/jobs`.
   hazards?: {
-    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService"; // Type of the risk.
+    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService" | "needsDocker"; // Type of the risk.
     app: string; // App ID.
     path: string; // Affected path in the container.
     message: string; // Explanation of the risk.
     needsForce: boolean; // The leader refuses the change without force=true.
-  }[]; // The ways in which the change can lose or damage data.
+  }[]; // The ways in which the change can lose or damage data, or stop a service.
   version?: string; // Version that the change created.
   deploymentId?: string; // ID of the deployment, if one was started.
   apps: AppliedApp[]; // The result for each app and pod.
@@ -1572,6 +1577,8 @@ export interface Step {
   kind: string; // Type of the changed object.
   id: string; // ID of the changed object.
   action: string; // What happens to the object.
+  holder?: boolean; // In a release: the app is no service, and only owns shared volumes.
+  retired?: boolean; // In a release: the update has removed the service, and kept its volumes.
   changes?: Change[]; // Differences in its definition.
   folders?: {
     id: string; // ID of the app or job.
@@ -1604,7 +1611,9 @@ export interface ProjectRow {
   id: string; // Project ID.
   state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
   compose: boolean; // Whether the project comes from a Compose file.
-  services: number; // Number of services.
+  services: number; // Number of services, including the retired ones.
+  retired?: number; // Number of removed services that only keep their volumes.
+  previewParent?: boolean; // Nobody has deployed this group. It exists because it contains previews, or did so.
   active: number; // Number of services with a running instance.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
   jobs: number; // Number of jobs.
@@ -1641,7 +1650,9 @@ export interface ProjectPage {
   id: string; // Project ID.
   state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
   compose: boolean; // Whether the project comes from a Compose file.
-  services: number; // Number of services.
+  services: number; // Number of services, including the retired ones.
+  retired?: number; // Number of removed services that only keep their volumes.
+  previewParent?: boolean; // Nobody has deployed this group. It exists because it contains previews, or did so.
   active: number; // Number of services with a running instance.
   release?: ProjectRelease; // The latest release.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
@@ -1682,7 +1693,7 @@ export interface ProjectOrder {
   expect?: number; // The number that the newest release must have.
   keepImages?: boolean; // A restart does not resolve the tags again.
   dryRun?: boolean; // Check the request and report the result without changing anything.
-  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
+  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "docker-only" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
   force?: boolean; // Skip all guards, and cancel any deployment in progress.
 }
 

@@ -31,7 +31,7 @@ export function AppStatusMark({ app: { status, symptom, outage, failingCertifica
 
 export function Instances({ app }: { app: AppRow }) {
   const total = Math.max(app.instances, app.running + app.staged);
-  const words = app.holdsOnly === true ? "volumes only" : app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
+  const words = app.holdsOnly === true || app.retired === true ? "volumes only" : app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
   return (
     <span className="instances">
       {total > 0 && total <= MAX_CELLS && (

@@ -8,9 +8,12 @@ export const nameIn = (project: string, id: string): string => (id.startsWith(`$
 /* The job "shop.migrate" counts as "/shop/migrate". */
 export const pathOfJob = (id: string): string => `/${id.replace(/\./g, "/")}`;
 
+/* Muster creates the other apps of a project to own its volumes. */
+export const isService = (app: Pick<MarkedApp, "holdsOnly" | "retired">): boolean => !app.holdsOnly && !app.retired;
+
 /* A project is as well as its worst app. */
 export function conditionOf(state: ProjectRow["state"] | undefined, apps: MarkedApp[]): ["good" | "busy" | "bad" | "off", string] {
-  const services = apps.filter((app) => !app.holdsOnly);
+  const services = apps.filter(isService);
   const has = (...statuses: string[]) => services.some((app) => statuses.includes(app.status));
   if (state === "removing") return ["busy", "Deleting"];
   if (state === "stopped" || state === "down") return has("deploying") || services.some((app) => app.running > 0) ? ["busy", "Stopping"] : ["off", state === "down" ? "Taken down" : "Stopped"];
@@ -29,7 +32,7 @@ export const differencesOf = ({ changes = [] }: Step): Difference[] =>
     return found.length > 0 ? found : [{ member, before: "old", after: "new" }];
   });
 
-const VERBS: Record<string, string> = { create: "Adds", update: "Changes", restart: "Restarts", delete: "Deletes", stop: "Stops", start: "Starts", pause: "Pauses", resume: "Resumes" };
+const VERBS: Record<string, string> = { create: "Adds", update: "Changes", restart: "Restarts", delete: "Deletes", remove: "Removes", stop: "Stops", start: "Starts", pause: "Pauses", resume: "Resumes" };
 
 const thingOf = (project: string, { kind, id }: Step) => (kind === "app" ? nameIn(project, id) : `the ${kind} ${kind === "job" ? nameIn(project, pathOfJob(id)) : id}`);
 export const stepLine = (project: string, step: Step): string => `${VERBS[step.action] ?? step.action} ${thingOf(project, step)}`;
@@ -45,9 +48,15 @@ function shortMember(member: string): string {
 /* "env.A, image, backup", without the many members of `backup`. */
 export const shortMembers = (members: string[]): string[] => [...new Set(members.map(shortMember))];
 
+/* The changes of a release, as they concern the user's services and jobs. */
+export const shownSteps = ({ changes = [] }: ProjectRelease): Step[] =>
+  changes.filter((step) => !step.holder).map((step) => (step.retired ? { kind: step.kind, id: step.id, action: "remove" } : step));
+
 /* "Adds db, web. Changes api (image)." */
-export function releaseText(project: string, { restores, changes = [] }: ProjectRelease): string {
-  if (restores !== undefined) return `Rollback to release ${restores}.`;
+export function releaseText(project: string, release: ProjectRelease): string {
+  if (release.restores !== undefined) return `Rollback to release ${release.restores}.`;
+  const changes = shownSteps(release);
+  if (changes.length === 0 && release.changes?.length) return "Changes shared volumes.";
   return [...new Set(changes.map((step) => step.action))].map((action) => {
     const things = changes.filter((step) => step.action === action).map((step) => {
       const members = action === "update" ? shortMembers(step.changes?.map(({ member }) => member) ?? []) : [];

@@ -93,6 +93,9 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   if (app.holdsOnly === true) {
     return <div className="card"><Empty title="This app only provides volumes"><p>It runs no tasks. Other apps mount its shared volumes.</p></Empty></div>;
   }
+  if (app.retired === true && app.tasks.length === 0) {
+    return <div className="card"><Empty title="This service was removed"><p>Its volumes are kept. To run it again, add it to the Compose file and deploy.</p></Empty></div>;
+  }
   if (app.tasks.length === 0) {
     const awaitsJob = waitOf(app).wait_kind === "job" && (waitOf(app).wait_app ?? app.id) === app.id;
     return (

@@ -84,7 +84,7 @@ function dialogOf(question: Question, app: AppRow, onClose: () => void): ReactNo
 }
 
 /* An app with everyHost also has no instances if no host matches it. It waits then. */
-export const isSuspended = (app: AppRow): boolean => app.instances === 0 && app.status !== "waiting" && app.holdsOnly !== true;
+export const isSuspended = (app: AppRow): boolean => app.instances === 0 && app.status !== "waiting" && app.holdsOnly !== true && app.retired !== true;
 
 export function Actions({ app }: { app: AppPage }) {
   const [question, setQuestion] = useState<Question | null>(null);

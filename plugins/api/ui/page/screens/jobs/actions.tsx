@@ -52,7 +52,7 @@ export function Actions({ job }: { job: JobPage }) {
   return (
     <div className="actions">
       {isRefused && <span className="muted">You do not have permission to change this job.</span>}
-      <button type="button" className="first" disabled={isRefused} onClick={() => setQuestion("start")}>Start</button>
+      {!job.internal && <button type="button" className="first" disabled={isRefused} onClick={() => setQuestion("start")}>Start</button>}
       <button type="button" className="grave" disabled={isRefused} onClick={() => setQuestion("delete")}>Delete</button>
       {question !== null && <Question job={job} onClose={() => setQuestion(null)} />}
     </div>

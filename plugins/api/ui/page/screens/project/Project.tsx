@@ -18,7 +18,7 @@ import { go, Link, toProject, usePlace } from "../../router";
 import { isWithin } from "../../text/deletion";
 import { sentence } from "../../text/format";
 import { sortedBy } from "../../text/order";
-import { conditionOf, pathOfJob } from "../../text/projects";
+import { conditionOf, isService, pathOfJob } from "../../text/projects";
 import { AlertsCard } from "../alerts/Alerts";
 import { GroupActions } from "../apps/GroupActions";
 import { BackupsCard } from "../backups/Backups";
@@ -87,7 +87,7 @@ export function Project({ id }: { id: string }) {
   if (list.apps === undefined || (project ?? error) === undefined) return <Loading />;
 
   const apps = sortedBy(list.apps.filter((app) => app.id.startsWith(`${id}/`)), (app) => app.id);
-  const jobs = allJobs?.filter((job) => isWithin(pathOfJob(job.id), id)) ?? [];
+  const jobs = allJobs?.filter((job) => !job.internal && isWithin(pathOfJob(job.id), id)) ?? [];
   if (project === undefined && apps.length + jobs.length === 0) {
     return (
       <>
@@ -96,7 +96,7 @@ export function Project({ id }: { id: string }) {
       </>
     );
   }
-  const allServices = apps.filter((app) => !app.holdsOnly);
+  const allServices = apps.filter(isService);
   const services = allServices.slice(0, MOST_SERVICES);
   const [tone, word] = conditionOf(project?.state, apps);
   const onOrder = project && mayChange ? (order: Order) => open(<OrderDialog id={id} order={order} onClose={close} />) : undefined;

@@ -11,7 +11,7 @@ import { For } from "../../parts/role";
 import { Link, toProject } from "../../router";
 import { count, groupOf } from "../../text/format";
 import { sortedBy } from "../../text/order";
-import { conditionOf, nameIn } from "../../text/projects";
+import { conditionOf, isService, nameIn } from "../../text/projects";
 import { OutcomeMark } from "./Releases";
 
 const FIRST_CARDS = 60;
@@ -25,7 +25,7 @@ export function Projects() {
   if (apps === undefined && ofApps) return <Notice tone="bad" title="Could not load the projects."><p>{ofApps.message}</p></Notice>;
   if (apps === undefined || (data ?? error) === undefined) return <Loading />;
   const groups = () => [...new Set(apps.map((app) => groupOf(app.id)))].filter((id) => id !== "/").map((id): SomeProject => ({ id, state: "running" }));
-  const projects = sortedBy(data?.projects ?? groups(), ({ id }) => id);
+  const projects = sortedBy(data?.projects.filter((project) => !project.previewParent) ?? groups(), ({ id }) => id);
   return (
     <>
       <div className="top">
@@ -36,7 +36,7 @@ export function Projects() {
       {projects.length === 0 && <Empty title="No projects yet"><p>A project is a Compose file or a group of apps, with its jobs, secrets and volumes.</p></Empty>}
       <div className="masters">
         {projects.slice(0, isLong ? undefined : FIRST_CARDS).map(({ id, state, release }) => {
-          const own = apps.filter((app) => app.id.startsWith(`${id}/`) && !app.holdsOnly);
+          const own = apps.filter((app) => app.id.startsWith(`${id}/`) && isService(app));
           const [tone, word] = conditionOf(state, own);
           return (
             <Link key={id} to={toProject(id)} className="card host project">

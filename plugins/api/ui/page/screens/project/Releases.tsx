@@ -7,7 +7,7 @@ import { Card, Fold, Status, type Tone } from "../../parts/basics";
 import { WithRuns } from "../../parts/jobs";
 import { FailureOf, useOutcome } from "../../parts/releases";
 import { exactMoment, moment, sentence } from "../../text/format";
-import { releaseText, shortCommit } from "../../text/projects";
+import { releaseText, shortCommit, shownSteps } from "../../text/projects";
 import { capital } from "../../text/sentences";
 import { StepList } from "./orders";
 
@@ -52,7 +52,7 @@ export function Releases({ project: { id, releases = [], rollback }, onOrder }: 
             {r.secrets && r.secrets.length > 0 && <div className="why">Changed secrets: {r.secrets.join(", ")}</div>}
             <Ahead release={r} />
             {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
-            {r.changes?.some((step) => step.action === "update") && <Fold title="Changes"><StepList project={id} steps={r.changes} hasDetails /></Fold>}
+            {shownSteps(r).some((step) => step.action === "update") && <Fold title="Changes"><StepList project={id} steps={shownSteps(r)} hasDetails /></Fold>}
             <div className="hint" title={exactMoment(r.at)}>
               {moment(r.at)}{r.kind === "edit" && ", edited"}{r.author && `${r.kind === "edit" ? "" : ","} by ${typedName(r.author)}`}{r.commit && <>, commit <code>{shortCommit(r.commit)}</code></>}
             </div>
