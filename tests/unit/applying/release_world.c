@@ -613,11 +613,19 @@ host_find(const struct mu_host *h, const char *name, void **out_instance)
     return NULL;
 }
 
+static bool jobs_is_storing(void *instance, const char *id, int64_t version_ms)
+{
+    (void)instance, (void)id, (void)version_ms;
+    return false;
+}
+
 static const void *
 core_framework(const struct mu_locked_core *core, const char *name, void **out_instance)
 {
-    static const struct job_calls calls = {
-        .submit = jobs_submit, .job = jobs_find, .jobs = jobs_list};
+    static const struct job_calls calls = {.submit = jobs_submit,
+                                           .job = jobs_find,
+                                           .jobs = jobs_list,
+                                           .is_storing = jobs_is_storing};
     (void)core, (void)name;
     *out_instance = NULL;
     return &calls;
