@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/applying/owners.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
@@ -27,7 +28,12 @@ const json_t *cmp_stored_parameters(const struct cmp_apps *all, const struct cmp
 
 bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a)
 {
-    return cmp_stored(all, a) == NULL;
+    const json_t *stored = cmp_stored(all, a),
+                 *labels = json_object_get(stored, "labels");
+    /* Of a retired owner, only one that `down --volumes` has left has a service's
+     * settings. */
+    return stored == NULL || (json_object_get(labels, PLUG_LABEL_HOLDER) != NULL &&
+                              json_object_get(labels, "MUSTER_PORT_VARIABLES") == NULL);
 }
 
 bool cmp_carries_parameter(const struct cmp_apps *all,

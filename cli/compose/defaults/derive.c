@@ -22,6 +22,9 @@ struct stored_service {
 static struct stored_service find_stored_service(const struct cmp_apps *all,
                                                  const struct cmp_app *a)
 {
+    if (cmp_is_new(all, a)) {
+        return (struct stored_service){.all = all, .a = a};
+    }
     const json_t *task = cmp_stored_task(all, a);
     return (struct stored_service){all, a, json_object_get(cmp_stored(all, a), "labels"),
                                    task, json_object_get(task, CMP_KEPT_FIELD)};
