@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/compose/stores.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
 
@@ -27,7 +28,10 @@ const json_t *cmp_stored_parameters(const struct cmp_apps *all, const struct cmp
 
 bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a)
 {
-    return cmp_stored(all, a) == NULL;
+    const json_t *stored = cmp_stored(all, a);
+    /* Of a retired owner, only one that `down --volumes` has left has a service's
+     * settings. */
+    return stored == NULL || (cli_is_volume_owner(stored) && !cli_is_service(stored));
 }
 
 bool cmp_carries_parameter(const struct cmp_apps *all,

@@ -79,7 +79,7 @@ ARROWS = {
     "lib/peers": "kit",
     "lib/containers": "kit apps",
     "lib/apps": "kit containers services/traffic",
-    "lib/apps/compose": "muster-kit apps",
+    "lib/apps/compose": "muster-kit apps containers",
     "lib/apps/mounts": "muster-kit apps containers",
     "lib/services/traffic": "kit apps containers",
     "lib/rights": "kit apps containers services/traffic views",
@@ -256,6 +256,7 @@ CONVENTION = re.compile(r'"MUSTER_PORT_VARIABLES|"MUSTER_COMPOSE_(PRIVATE|HOLDER
 MAY_KNOW_CONVENTIONS = (
     "lib/apps/compose/", "lib/apps/compose_service.h", "tests/",
     "lib/rights/harmless.c",  # lists the labels that need no approval
+    "plugins/api/marathon/apply/codec_retired.c",  # writes the labels of a removed service
     "cli/described.c", "cli/compose/defaults/derive.c", "plugins/api/marathon/apply/older_owners.c",  # for older leaders and clients
     "cli/compose/names/", "cli/verbs/removal.c",  # the engine's name of a volume, which only its label has
     *(f"cli/compose/{name}." for name in "holders networks paths stores translate volumes".split()))

@@ -237,9 +237,14 @@ struct mu_compose *plug_compose_derive(const struct mu_app *app,
     } else {
         derive_identity(app, d.out);
     }
-    /* A checkout without git does not move the project. */
-    if (d.out->directory == NULL && earlier != NULL && earlier->compose != NULL) {
-        d.out->directory = mu_xstrdup(earlier->compose->directory);
+    /* An older client, or a checkout without git, neither renames nor moves the project.
+     */
+    const struct mu_compose *before = earlier != NULL ? earlier->compose : NULL;
+    if (before != NULL && d.out->project == NULL) {
+        d.out->project = mu_xstrdup(before->project);
+    }
+    if (before != NULL && d.out->directory == NULL) {
+        d.out->directory = mu_xstrdup(before->directory);
     }
     for (size_t i = 0; i < d.mounts.count; i++) {
         derive_mount(&d, &d.mounts.v[i]);

@@ -313,6 +313,7 @@ export interface AppRow extends Wait {
   why_lead?: string; // The part of `why` about the deployment's step and other apps.
   instances: number; // Desired number of instances.
   holdsOnly?: boolean; // The app only owns shared volumes, and runs no tasks.
+  retired?: boolean; // The app was a Compose service, and only keeps its volumes.
   running: number; // Number of running instances.
   healthy: number; // Number of instances that pass their health checks.
   unhealthy: number; // Number of instances that fail their health checks.
@@ -852,6 +853,7 @@ export interface BriefRun {
 export interface BriefJob {
   id: string; // Job ID.
   once?: boolean; // Whether this is a one-off job.
+  internal?: boolean; // Muster has created this one-off job for its own work, such as the test of a backup. Users cannot start it.
   schedule?: Schedule; // The job's schedule.
   dependencyCount?: number; // Number of jobs that this job depends on.
   nextAt?: string; // Next scheduled start time.
@@ -901,6 +903,7 @@ export interface Job {
   compose_summary?: Record<string, string[]>; // For a Compose service: its settings as lines of text, keyed by heading.
   version: string | null; // When the definition was stored.
   once: boolean; // Whether this is a one-off job.
+  internal?: boolean; // Muster has created this one-off job for its own work, such as the test of a backup. Users cannot start it.
   next: string[]; // Upcoming start times with their UTC offset. A list of jobs has only the next start time, and other responses have the next five.
   notes: string[]; // Remarks about the schedule.
   waitsFor: string | null; // What the job is waiting for.
@@ -958,12 +961,14 @@ export interface GroupedJob {
 export interface AppliedApp {
   id: string; // App or pod ID.
   kind: "app" | "pod"; // Type of the definition.
-  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request.
+  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted" | "retire" | "unexpose"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request. The last two concern Compose services that the request lacks: `retire` stops one and keeps its volumes, and `unexpose` takes the public ports and domains of a stopped one.
   instances: number; // Desired number of instances.
   onlyDefaults?: boolean; // The update only adds `quickFailover` or `keepSpread`, or records the description of a service or who owns a backup or domain.
   manualSettings?: string[]; // The settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path.
   droppedSettings?: string[]; // Manual settings that `force` or `prune` removes.
   hasVolumes?: boolean; // Whether the app has persistent volumes.
+  volumesOnly?: boolean; // The app is no service, and only keeps volumes of a Compose project.
+  retirable?: boolean; // With `prune`, the action of this unlisted app would be `retire`.
   version?: string; // The stored version.
   runsAgain?: boolean; // The app has `rerun` and has exited.
   deployment?: string; // ID of the deployment in progress.
@@ -1593,6 +1598,8 @@ export interface Step {
   kind: string; // Type of the changed object.
   id: string; // ID of the changed object.
   action: string; // What happens to the object.
+  holder?: boolean; // In a release: the app is no service, and only owns shared volumes.
+  retired?: boolean; // In a release: the update has removed the service, and kept its volumes.
   changes?: Change[]; // Differences in its definition.
   folders?: {
     id: string; // ID of the app or job.
@@ -1625,7 +1632,9 @@ export interface ProjectRow {
   id: string; // Project ID.
   state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
   compose: boolean; // Whether the project comes from a Compose file.
-  services: number; // Number of services.
+  services: number; // Number of services, including the retired ones.
+  retired?: number; // Number of removed services that only keep their volumes.
+  previewParent?: boolean; // Nobody has deployed this group. It exists because it contains previews, or did so.
   active: number; // Number of services with a running instance.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
   jobs: number; // Number of jobs.
@@ -1662,7 +1671,9 @@ export interface ProjectPage {
   id: string; // Project ID.
   state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
   compose: boolean; // Whether the project comes from a Compose file.
-  services: number; // Number of services.
+  services: number; // Number of services, including the retired ones.
+  retired?: number; // Number of removed services that only keep their volumes.
+  previewParent?: boolean; // Nobody has deployed this group. It exists because it contains previews, or did so.
   active: number; // Number of services with a running instance.
   release?: ProjectRelease; // The latest release.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
