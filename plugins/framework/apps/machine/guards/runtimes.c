@@ -4,7 +4,9 @@
 #include "apps/app_engine.h"
 #include "base/alloc.h"
 #include "launch/runtime.h"
+#include "machine/hosts/hosts.h"
 #include "machine/hosts/request.h"
+#include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 
@@ -16,7 +18,7 @@ static bool leaves_native_host(const struct scheduler *s,
 {
     mu_omap_foreach (e, &app_get(s, next->id)->tasks) {
         const struct sched_task *t = e->value;
-        const struct known_host *h = mu_omap_get(&s->hosts.all, t->agent_id.s);
+        const struct known_host *h = mu_omap_get(&s->hosts.all, t->agent->id.s);
         if (t->phase == TASK_ENDED || h == NULL) {
             continue;
         }
