@@ -13,6 +13,56 @@
 #define PLUG_STORED_VARIABLES "/_variables/"
 #define PLUG_DEPLOYED_VARIABLES "/_deployed/"
 #define PLUG_REGISTRY_CREDENTIALS "/_registries/"
+#define PLUG_IMPORTED_FILES "/_env_files/"
+#define PLUG_RUN_SECRETS "/_runs/"
+
+enum plug_secret_kind {
+    PLUG_SECRET_PLAIN,
+    PLUG_SECRET_VARIABLE,
+    /* Muster keeps the next ones for itself, so views for people leave them out. */
+    PLUG_SECRET_VARIABLE_COPY,
+    PLUG_SECRET_ENV_FILE, /* the names that were imported from a file */
+    PLUG_SECRET_RUN_COPY, /* a local value for one `compose run` */
+};
+
+struct plug_project_secret {
+    enum plug_secret_kind kind;
+    const char *word; /* the kind in the API */
+    bool is_internal;
+    int project_len; /* the secret's name begins with the project's; 0 if it is plain */
+    const char *key; /* the rest of the name, behind the directory */
+};
+
+static inline struct plug_project_secret plug_project_secret_parse(const char *name)
+{
+    static const struct {
+        enum plug_secret_kind kind;
+        const char *directory, *word;
+    } rows[] = {
+        {PLUG_SECRET_VARIABLE, PLUG_STORED_VARIABLES, "variable"},
+        {PLUG_SECRET_VARIABLE_COPY, PLUG_DEPLOYED_VARIABLES, "variable_copy"},
+        {PLUG_SECRET_ENV_FILE, PLUG_IMPORTED_FILES, "env_file"},
+        {PLUG_SECRET_RUN_COPY, PLUG_RUN_SECRETS, "run_copy"},
+    };
+    const char *at = strstr(name, "/_");
+    for (size_t i = 0; at != NULL && i < sizeof(rows) / sizeof(rows[0]); i++) {
+        size_t len = strlen(rows[i].directory);
+        if (strncmp(at, rows[i].directory, len) == 0 && strchr(at + len, '/') == NULL) {
+            return (struct plug_project_secret){rows[i].kind, rows[i].word,
+                                                rows[i].kind != PLUG_SECRET_VARIABLE,
+                                                (int)(at - name), at + len};
+        }
+    }
+    return (struct plug_project_secret){PLUG_SECRET_PLAIN, "secret", false, 0, name};
+}
+
+/* "variable" or "secret". People know the secret as this noun and its `key`. */
+static inline const char *plug_secret_noun(struct plug_project_secret secret)
+{
+    return secret.kind == PLUG_SECRET_VARIABLE || secret.kind == PLUG_SECRET_VARIABLE_COPY
+               ? "variable"
+               : "secret";
+}
 
 /* A task has the value for {{stored:NAME}} in MUSTER_VARIABLE_NAME. */
 #define PLUG_REFERENCE_START "{{stored:"

@@ -19,6 +19,7 @@ struct plug_applied {
 };
 
 typedef void (*plug_definition_cb)(void *arg, const char *path, const struct mu_app *app);
+typedef void (*plug_variable_use_cb)(void *arg, const char *id, const char *variable);
 
 #define PLUG_PROJECTS_INTERFACE "projects"
 struct plug_project_calls {
@@ -35,6 +36,11 @@ struct plug_project_calls {
     int (*complete_owners)(void *instance, struct mu_app **app);
     /* Is the leader about to change the apps for this release of this principal? */
     bool (*is_changing_apps)(void *instance, const char *release, const char *principal);
+    /* Call cb for each variable that a deployed app or job of the group refers to. */
+    void (*each_variable_use)(void *instance,
+                              const char *group,
+                              plug_variable_use_cb cb,
+                              void *arg);
 };
 
 /* Return NULL if this process has --no-projects. */

@@ -2,6 +2,7 @@ secrets_api_sources = files(
     'agent.c',
     'answers.c',
     'codec.c',
+    'codec_variables.c',
     'delivery.c',
     'jobs.c',
     'keys.c',
@@ -10,6 +11,7 @@ secrets_api_sources = files(
     'ring.c',
     'rotation.c',
     'routes.c',
+    'run_copies.c',
     'sealing.c',
 )
 # sealing.c loads OpenSSL when it is first needed.

@@ -10,6 +10,7 @@
 #include "kit/sealing.h"
 #include "ring.h"
 #include "rotation.h"
+#include "run_copies.h"
 #include "services/traffic/gateway_keys.h"
 
 #include "api_secrets_openapi.h" /* NOLINT(include): the build makes it */
@@ -87,6 +88,7 @@ static void on_secrets_tick(void *arg)
     s->timer = s->host->timer_start(s->host, SECRETS_TICK_MS, on_secrets_tick, s);
     sec_keys_survey(&s->keys);
     sec_delivery_tidy(&s->delivery);
+    sec_run_copies_sweep(&s->routes);
 }
 
 static int serve_secrets(struct secrets *s, struct mu_error *err)

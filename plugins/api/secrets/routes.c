@@ -8,6 +8,7 @@
 #include "answers.h"
 #include "apps/project_secrets.h"
 #include "apps/secret_names.h"
+#include "codec_variables.h"
 #include "jobs.h"
 #include "kit/alloc.h"
 #include "kit/hops.h"
@@ -39,6 +40,7 @@ struct listing {
     int64_t version_count;
     struct mu_strings apps, outdated;
     struct sec_job_users jobs;
+    struct sec_variables variables;
     struct mu_map keys; /* id -> the name of a visible secret that has this key */
 };
 
@@ -77,6 +79,7 @@ static void open_listed(struct listing *l, const struct mu_secret_row *row)
     mu_jw_kv_string(l->w, "version", row->version);
     mu_jw_kv_string(l->w, "set", time);
     mu_jw_kv_string(l->w, "key", key.s);
+    sec_variables_write(&l->variables, row, l->w);
     if (mu_map_get(&l->keys, key.s) == NULL) {
         mu_map_put(&l->keys, key.s, plug_strdup(row->name));
     }
@@ -116,10 +119,14 @@ void sec_on_list(void *routes,
     plug_kv_array(&a.w, "secrets");
     int rc = sec_job_users_read(r->host, &l.jobs);
     bool lacks_jobs = rc == MU_E_CORRUPT;
+    l.variables = (struct sec_variables){
+        .keys = r->keys, .principal = req->principal, .jobs = &l.jobs};
     if (rc == 0 || lacks_jobs) {
+        sec_variables_read(&l.variables);
         rc = r->core->query(r->core, MU_Q_SECRETS, NULL, list_row, &l);
     }
     close_listed(&l);
+    sec_variables_release(&l.variables);
     sec_job_users_release(&l.jobs);
     mu_jw_array_end(&a.w);
     plug_kv_array(&a.w, "problems");

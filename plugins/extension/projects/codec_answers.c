@@ -7,6 +7,7 @@
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/folders.h"
+#include "apps/project_secrets.h"
 #include "codec_fields.h"
 #include "codec_records.h"
 #include "definitions/changes/codec_differences.h"
@@ -333,7 +334,8 @@ static json_t *secret_values(const struct prj *p, const struct answering *a)
         mu_auto_free char *as_app = mu_xasprintf("/%s", names.v[i]);
         if (prj_may_see(a->v, as_app)) {
             json_array_append_new(
-                all, json_pack("{s:s, s:b}", "name", names.v[i], "applied",
+                all, json_pack("{s:s, s:s, s:b}", "name", names.v[i], "kind",
+                               plug_project_secret_parse(names.v[i]).word, "applied",
                                mu_pairs_get(&a->j->book.secrets, names.v[i]) != NULL));
         }
     }

@@ -6,6 +6,7 @@
 #include "chores.h"
 #include "codec_records.h"
 #include "codec_requests.h"
+#include "codec_variable_uses.h"
 #include "kit/openapi.h"
 #include "notes.h"
 #include "operation.h"
@@ -200,8 +201,8 @@ static void projects_destroy(void *instance)
 
 static const struct mu_api_ops projects_ops = {sizeof(projects_ops), projects_attach};
 static const struct plug_project_calls project_calls = {
-    sizeof(project_calls), prj_on_applied,      prj_on_job_changed,
-    each_project_copy,     prj_complete_owners, rel_is_changing_apps};
+    sizeof(project_calls), prj_on_applied,       prj_on_job_changed,   each_project_copy,
+    prj_complete_owners,   rel_is_changing_apps, prj_each_variable_use};
 static const struct mu_problem_calls release_problem_calls = {
     sizeof(release_problem_calls), NULL, each_project_problem};
 static const struct mu_interface projects_offers[] = {

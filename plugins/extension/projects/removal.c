@@ -255,14 +255,13 @@ void prj_plan_app_deletion(const struct prj *p,
 
 static char *kept_secret_text(const char *name, const char *why)
 {
-    const char *variable = strstr(name, PLUG_STORED_VARIABLES);
-    if (variable == NULL) {
+    const struct plug_project_secret secret = plug_project_secret_parse(name);
+    if (secret.kind != PLUG_SECRET_VARIABLE) {
         return mu_xasprintf("The secret %s stays, because %s.", name, why);
     }
-    const char *key = variable + strlen(PLUG_STORED_VARIABLES);
     return mu_xasprintf("The stored variable %s stays. To delete it: muster compose -p "
                         "%.*s variables rm %s",
-                        key, (int)(variable - name), name, key);
+                        secret.key, secret.project_len, name, secret.key);
 }
 
 static void plan_secret_removal(struct removal *r)
@@ -272,6 +271,11 @@ static void plan_secret_removal(struct removal *r)
     for (size_t i = 0; i < names.count; i++) {
         const char *name = names.v[i];
         mu_auto_free char *as_app = mu_xasprintf("/%s", name);
+        enum plug_secret_kind kind = plug_project_secret_parse(name).kind;
+        /* The first stays with its variables. The plugin `secrets` deletes the second. */
+        if (kind == PLUG_SECRET_ENV_FILE || kind == PLUG_SECRET_RUN_COPY) {
+            continue;
+        }
         const char *why =
             mu_pairs_get(&r->j->book.secrets, name) == NULL &&
                     !plug_is_registry_secret(name)

@@ -955,7 +955,7 @@ export interface AppliedApp {
     host: string | null; // Host name.
   }[]; // The instances that restart.
   misfit?: string; // Why no host could run the new instances.
-  misfitKind?: "secrets_dir" | "needs_docker" | "other"; // Category of `misfit`. With `needs_docker`, an instance runs on a native host, and no Docker host can take its replacement.
+  misfitKind?: "secrets_dir" | "other"; // Category of `misfit`.
   unstoredSecrets?: string[]; // Secrets that the app uses but that are not in the secret store.
 }
 
@@ -964,12 +964,12 @@ export interface Applied {
   token: string; // Identifies the state that the request was compared with. Used for `expect`.
   knowsJobs: boolean; // Whether the leader supports `POST /muster/jobs`.
   hazards?: {
-    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService"; // Type of the risk.
+    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService" | "needsDocker"; // Type of the risk.
     app: string; // App ID.
     path: string; // Affected path in the container.
     message: string; // Explanation of the risk.
     needsForce: boolean; // The leader refuses the change without force=true.
-  }[]; // The ways in which the change can lose or damage data.
+  }[]; // The ways in which the change can lose or damage data, or stop a service.
   version?: string; // Version that the change created.
   deploymentId?: string; // ID of the deployment, if one was started.
   apps: AppliedApp[]; // The result for each app and pod.
@@ -988,6 +988,18 @@ export interface Secret {
   apps: string[]; // Apps that use the secret.
   jobs: string[]; // Jobs that use the secret.
   outdated: string[]; // Apps that still use an older value.
+  kind?: "secret" | "variable" | "variable_copy" | "env_file" | "run_copy"; // `variable` is a project's stored variable. Muster keeps the last three kinds for itself: a variable's deployed value, the record of an imported file, and a value for one `compose run`.
+  variable?: {
+    project: string; // ID of the project.
+    name: string; // Name of the variable.
+    users: string[]; // Deployed apps and jobs that refer to the variable. App IDs begin with a slash.
+  }; // Only for the kind `variable`.
+  env_file?: {
+    path: string; // The imported file, relative to the project's directory.
+    stored: string[]; // Its variables that were stored.
+    empty: string[]; // Its variables with an empty value.
+    local: string[]; // Its variables that cannot be stored.
+  }; // Only for the kind `env_file`. Absent if the leader cannot decrypt the record.
 }
 
 export interface SecretList {
@@ -1667,6 +1679,7 @@ export interface ProjectPage {
   }[]; // The project's volumes.
   secrets: {
     name: string; // Secret name.
+    kind?: string; // As in the list of secrets.
     applied: boolean; // Whether a deploy from a file set the secret.
   }[]; // The project's secrets.
   images: string[]; // The project's stored images.
@@ -1682,7 +1695,7 @@ export interface ProjectOrder {
   expect?: number; // The number that the newest release must have.
   keepImages?: boolean; // A restart does not resolve the tags again.
   dryRun?: boolean; // Check the request and report the result without changing anything.
-  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
+  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "docker-only" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
   force?: boolean; // Skip all guards, and cancel any deployment in progress.
 }
 

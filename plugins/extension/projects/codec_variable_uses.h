@@ -1,0 +1,15 @@
+/* Tells which variables the services and jobs of a project refer to, from the origins in
+ * its book. A definition does not show a variable that only fills one of its secrets.
+ * Loop thread. */
+#ifndef PRJ_CODEC_VARIABLE_USES_H
+#define PRJ_CODEC_VARIABLE_USES_H
+
+#include "apps/applying/projects.h"
+
+/* See `each_variable_use` of struct plug_project_calls. */
+void prj_each_variable_use(void *instance,
+                           const char *group,
+                           plug_variable_use_cb cb,
+                           void *arg);
+
+#endif
