@@ -224,6 +224,20 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await serves(cluster, DB, "one order");
   }],
 
+  ["a stored variable has one row, and is set there", async ({ cluster, page }) => {
+    const names = ["shop/_variables/WORD", "shop/_deployed/WORD"];
+    for (const name of names) await cluster.ask("PUT", `/muster/secrets/${name}`, 1);
+    await page.reload();
+    await tab(page, "Settings").click();
+    await button(page, "Set WORD").click();
+    await dialog(page).getByLabel("Value").fill("poppy");
+    await button(page, "Continue").click();
+    await dialog(page).getByText("No service is restarted").waitFor();
+    await confirm(page, "Store");
+    assert.equal(await card(page, "Secrets").getByText(/WORD/).count(), 1);
+    for (const name of names) await cluster.ask("DELETE", `/muster/secrets/${name}`);
+  }],
+
   ["a user changes their password, and stays signed in", async ({ cluster, page }) => {
     await choose(page, /^Signed in as ann/, "Change password");
     await page.getByLabel("Current password").fill(PASSWORD);

@@ -22,7 +22,7 @@ import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withoutTimes, withText } from "../../plugins/api/ui/page/text/output";
 import { conditionOf } from "../../plugins/api/ui/page/text/projects";
 import { canPromote } from "../../plugins/api/ui/page/text/releases";
-import { secretName, trimmedValue } from "../../plugins/api/ui/page/text/secrets";
+import { secretName, secretTitle, trimmedValue, variableProblem } from "../../plugins/api/ui/page/text/secrets";
 import { gapsOf, rate, roundUp, timeTicks } from "../../plugins/api/ui/page/text/graphs";
 import { amountsText, detailsOf, historyOf, ownReason, problemText, rollBackText, splitAtApps, stepsOf, stepText, sumUpApps, withoutStep } from "../../plugins/api/ui/page/text/sentences";
 
@@ -242,6 +242,11 @@ export const texts: [string, () => void][] = [
     for (const [here, other, want] of cases) assert.equal(addressOn(other, [m1, other], new URL(here), "/ui/x?y"), want, here);
     assert.equal(servingMaster([m1, m2], new URL("http://m2:8080")), m2);
     assert.equal(servingMaster([m1, m2], new URL("http://alias:8080")), undefined);
+  }],
+
+  ["a stored variable has its own name and rules", () => {
+    assert.deepEqual(["shop/_deployed/A", "shop/_variables/A", "shop/A"].map(secretTitle), ["variable A", "variable A", "secret shop/A"]);
+    assert.deepEqual([[97], [], [97, 0], [255]].map((bytes) => variableProblem(new Uint8Array(bytes)) === ""), [true, false, false, false]);
   }],
 
   ["a secret's name and value follow the rules of the command line", () => {

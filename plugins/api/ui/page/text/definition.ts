@@ -3,6 +3,7 @@
 import type { Definition } from "../data/types";
 import { base64Size, isEmpty, isObject, withoutComputed, withReach } from "./differences";
 import { count, size } from "./format";
+import { storedVariableIn } from "./secrets";
 
 type Json = unknown;
 type Members = Record<string, Json>;
@@ -53,7 +54,7 @@ function volume({ containerPath, name, hostPath, mode, persistent, ...rest }: Me
   return `${plain(containerPath ?? name)}: ${words(given("persistent, % MB", megabytes), type !== "root" && given("type %", type), given("from %", hostPath), mode === "RO" && "read-only", ...others({ ...more, ...rest })) || "temporary"}`;
 }
 
-const variables = (env: Json): string[] => Object.entries(objectOf(env)).map(([key, value]) => (isObject(value) ? `${key} is the secret ${plain(value.secret)}` : `${key}=${plain(value)}`));
+const variables = (env: Json): string[] => Object.entries(objectOf(env)).filter(([key, value]) => !isObject(value) || storedVariableIn(key) === undefined).map(([key, value]) => (isObject(value) ? `${key} is the secret ${plain(value.secret)}` : `${key}=${plain(value)}`));
 const amounts = ({ cpus, mem, disk, gpus }: Members): string => words(given("% CPU", cpus), given("% MB", mem), disk !== 0 && given("% MB disk", disk), gpus !== 0 && given("% GPU", gpus));
 
 function podContainer({ name, image, exec, resources, environment, endpoints, ...rest }: Members): Fact {
@@ -95,7 +96,7 @@ function saving({ to, schedule, timezone, method, cmd, path, maxPauseSeconds, ke
   ];
 }
 
-const secretLines = (secrets: Json): string[] => Object.entries(objectOf(secrets)).map(([name, secret]) => `${name} from ${plain(objectOf(secret).source)}`);
+const secretLines = (secrets: Json): string[] => Object.entries(objectOf(secrets)).map(([name, secret]) => (storedVariableIn(name) === undefined ? `${name} from ${plain(objectOf(secret).source)}` : `the stored variable ${storedVariableIn(name)}`));
 const withLines = (facts: Fact[]): Fact[] => facts.map(([title, lines]): Fact => [title, lines.filter((line) => line !== "")]).filter(([, lines]) => lines.length > 0);
 const each = (list: Json, line: (item: Members) => string) => listOf(list).map((item) => line(objectOf(item)));
 

@@ -3,6 +3,7 @@ import type { SomeVersion } from "../data/partial";
 import type { Definition } from "../data/types";
 import { count, size } from "./format";
 import { HIDDEN, withoutValues } from "./values";
+import { secretTitle } from "./secrets";
 
 /* Members that are not compared: the id, the version, the current state of the app, and
  * members that the server derives from others. */
@@ -124,7 +125,7 @@ const PINS = "secretVersions.";
 function inWords({ member, before, after }: Difference): string {
   const file = CONTENT.exec(member);
   if (file !== null) return `${after === NOTHING ? "removes" : before === NOTHING ? "adds" : "changes"} ${file[1] === undefined ? "the content of a file" : `the file ${file[1]}`}`;
-  if (member.startsWith(PINS)) return `changes the value of the secret ${member.slice(PINS.length)}`;
+  if (member.startsWith(PINS)) return `changes the value of the ${secretTitle(member.slice(PINS.length))}`;
   if (after === HIDDEN) return `${before === NOTHING ? "adds" : "changes"} ${member}`;
   return after === NOTHING ? `removes ${SHORT[member] ?? member}` : `sets ${SHORT[member] ?? member} to ${after.length > 50 ? `${after.slice(0, 49)}…` : after}`;
 }
@@ -156,7 +157,7 @@ export function secretsBack(versions: SomeVersion[], from: string, to: SomeVersi
     }
   }
   return [...pins].filter(([, { present, old }]) => present !== old).map(([member, { present, old }]) => ({
-    member: `the stored secret ${member.slice(PINS.length)}`,
+    member: `the stored ${secretTitle(member.slice(PINS.length))}`,
     before: present === undefined ? NOTHING : "its current value",
     after: old === undefined ? NOTHING : `its value in version ${to.number}`,
   }));

@@ -2,6 +2,7 @@
 import type { MarkedApp } from "../data/apps";
 import type { ProjectRelease, ProjectRow, Step } from "../data/types";
 import { type Difference, differences } from "./differences";
+import { secretTitle } from "./secrets";
 
 /* "db" for "/shop/db" in "/shop". */
 export const nameIn = (project: string, id: string): string => (id.startsWith(`${project}/`) ? id.slice(project.length + 1) : id);
@@ -31,14 +32,17 @@ export const differencesOf = ({ changes = [] }: Step): Difference[] =>
 
 const VERBS: Record<string, string> = { create: "Adds", update: "Changes", restart: "Restarts", delete: "Deletes", stop: "Stops", start: "Starts", pause: "Pauses", resume: "Resumes" };
 
-const thingOf = (project: string, { kind, id }: Step) => (kind === "app" ? nameIn(project, id) : `the ${kind} ${kind === "job" ? nameIn(project, pathOfJob(id)) : id}`);
+function thingOf(project: string, { kind, id }: Step): string {
+  if (kind === "secret") return secretTitle(id) === `secret ${id}` ? `the secret ${id}` : `the deployed value of the ${secretTitle(id)}`;
+  return kind === "app" ? nameIn(project, id) : `the ${kind} ${kind === "job" ? nameIn(project, pathOfJob(id)) : id}`;
+}
 export const stepLine = (project: string, step: Step): string => `${VERBS[step.action] ?? step.action} ${thingOf(project, step)}`;
 
 const NAMED = 4;
 const someOf = (names: string[]) => names.slice(0, NAMED).join(", ") + (names.length > NAMED ? ` and ${names.length - NAMED} more` : "");
 
 function shortMember(member: string): string {
-  if (member.startsWith("secretVersions.")) return member.replace("secretVersions.", "secret ");
+  if (member.startsWith("secretVersions.")) return secretTitle(member.slice("secretVersions.".length));
   return /^(env|labels)\./.test(member) ? member : member.replace(/^container\.(docker\.)?/, "").split(/[.[]/)[0];
 }
 

@@ -1,4 +1,5 @@
 /* The names and values of stored secrets, by the rules of `muster secret set`. */
+import type { Secret } from "../data/types";
 
 export const VALUE_MAX_BYTES = 256 * 1024;
 export const NAME_RULE = 'Use up to 200 letters, digits, ".", "_", "-" and "/". The path segment ".." is not allowed.';
@@ -32,4 +33,29 @@ export function trimmedValue(bytes: Uint8Array): Uint8Array {
   /* Random bytes can look like UTF-16, so that needs a line end as well. */
   const isOneLine = (line !== text || hasMark) && [...line].every((c) => c >= " " || c === "\t");
   return isOneLine ? new TextEncoder().encode(line) : bytes;
+}
+
+/* Muster keeps the other kinds for itself. */
+export const isUsersOwn = ({ kind = "secret" }: Secret): boolean => kind === "secret" || kind === "variable";
+
+/* "variable DB_PASSWORD" or "secret shop/db". Histories have only the name of a secret, so this repeats plug_project_secret_parse(). */
+export function secretTitle(name: string): string {
+  const variable = /\/_(?:variables|deployed)\/([^/]+)$/.exec(name);
+  return variable === null ? `secret ${name}` : `variable ${variable[1]}`;
+}
+
+/* The environment variable that brings a stored variable into a task. */
+export const storedVariableIn = (key: string): string | undefined => /^MUSTER_VARIABLE_(.+)$/.exec(key)?.[1];
+export const hasStoredVariable = (value: string): boolean => /\{\{stored:\w+\}\}/.test(value);
+
+/* Why these bytes cannot be a variable's value, or "". `muster compose variables set` has the same rules. */
+export function variableProblem(value: Uint8Array): string {
+  if (value.length === 0) return "A variable cannot be empty.";
+  const rule = "A variable must be UTF-8 text of at most 64 KiB.";
+  try {
+    new TextDecoder("utf-8", { fatal: true }).decode(value);
+  } catch {
+    return rule;
+  }
+  return value.length > 64 * 1024 || value.includes(0) ? rule : "";
 }

@@ -16,6 +16,7 @@ import { isWithin } from "../../text/deletion";
 import { hasRole } from "../../text/domains";
 import { count } from "../../text/format";
 import { pathOfJob } from "../../text/projects";
+import { isUsersOwn } from "../../text/secrets";
 
 interface Props {
   group: string;
@@ -52,7 +53,7 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
 
 function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
   const jobs = useAnswer<BriefJobList>(`${JOBS}?brief=true`).data?.jobs.map((job) => job.id).filter((id) => isWithin(pathOfJob(id), group)) ?? [];
-  const secrets = useAnswer<SecretList>(SECRETS).data?.secrets.map((secret) => secret.name).filter((name) => isWithin(`/${name}`, group)) ?? [];
+  const secrets = useAnswer<SecretList>(SECRETS).data?.secrets.filter((secret) => isUsersOwn(secret) && isWithin(`/${secret.name}`, group)).map(({ name, variable }) => variable?.name ?? name) ?? [];
   const isProject = useAnswer(projectUrl(group)).data !== undefined;
   return (
     <DeleteDialog id={group} name={group} run={(force) => deleteGroup(group, force)} onClose={onClose}>

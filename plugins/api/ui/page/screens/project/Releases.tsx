@@ -10,6 +10,7 @@ import { exactMoment, moment, sentence } from "../../text/format";
 import { releaseText, shortCommit } from "../../text/projects";
 import { capital } from "../../text/sentences";
 import { StepList } from "./orders";
+import { secretTitle } from "../../text/secrets";
 
 const FIRST_SHOWN = 5;
 const TONES: Record<string, Tone> = { running: "busy", succeeded: "good", failed: "bad", paused: "bad", interrupted: "bad" };
@@ -49,7 +50,7 @@ export function Releases({ project: { id, releases = [], rollback }, onOrder }: 
               )}
             </div>
             <div className="why">{releaseText(id, r)}</div>
-            {r.secrets && r.secrets.length > 0 && <div className="why">Changed secrets: {r.secrets.join(", ")}</div>}
+            {r.secrets && r.secrets.length > 0 && <div className="why">Changed: {r.secrets.map(secretTitle).join(", ")}</div>}
             <Ahead release={r} />
             {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
             {r.changes?.some((step) => step.action === "update") && <Fold title="Changes"><StepList project={id} steps={r.changes} hasDetails /></Fold>}

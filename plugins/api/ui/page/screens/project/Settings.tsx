@@ -10,11 +10,19 @@ import { ShowValues } from "../../parts/values";
 import { isWithin } from "../../text/deletion";
 import { nameOf } from "../../text/format";
 import { nameIn } from "../../text/projects";
+import { hasStoredVariable, isUsersOwn, storedVariableIn } from "../../text/secrets";
 import { HIDDEN } from "../../text/values";
-import { Users } from "../secrets/Secrets";
+import { labelOf, SecretName, Users } from "../secrets/Secrets";
 import { SetSecret } from "../secrets/SetSecret";
 
 const variablesOf = (app: Definition) => (app.env ?? {}) as Record<string, string | { secret: string }>;
+
+function valueText(value: string | { secret: string }, isShown: boolean): string {
+  if (typeof value !== "string") return ` is the secret ${value.secret}`;
+  const whole = /^\{\{stored:(\w+)\}\}$/.exec(value);
+  if (whole !== null) return ` is the stored variable ${whole[1]}`;
+  return `=${isShown || value === "" ? value.replace(/\{\{stored:(\w+)\}\}/g, "$${$1}") : HIDDEN}`;
+}
 
 interface VariableProps {
   app: string;
@@ -64,10 +72,10 @@ export function Variables({ id, apps }: { id: string; apps: AppRow[] }) {
             <span className="name grow">{nameIn(id, app.id)}</span>
             <button type="button" className="quiet" aria-label={`Add variable to ${nameIn(id, app.id)}`} onClick={() => set(app.id, "", "")}>Add variable</button>
             <ul className="saved">
-              {Object.entries(variablesOf(app.definition)).map(([name, value]) => (
+              {Object.entries(variablesOf(app.definition)).filter(([name, value]) => typeof value === "string" || storedVariableIn(name) === undefined).map(([name, value]) => (
                 <li key={name}>
-                  <code className="grow">{name}<span className="muted">{typeof value === "string" ? `=${isShown || value === "" ? value : HIDDEN}` : ` is the secret ${value.secret}`}</span></code>
-                  {typeof value === "string" && <button type="button" className="quiet" aria-label={`Change ${name} of ${nameIn(id, app.id)}`} onClick={() => set(app.id, name, value)}>Change</button>}
+                  <code className="grow">{name}<span className="muted">{valueText(value, isShown)}</span></code>
+                  {typeof value === "string" && !hasStoredVariable(value) && <button type="button" className="quiet" aria-label={`Change ${name} of ${nameIn(id, app.id)}`} onClick={() => set(app.id, name, value)}>Change</button>}
                 </li>
               ))}
             </ul>
@@ -80,7 +88,7 @@ export function Variables({ id, apps }: { id: string; apps: AppRow[] }) {
 }
 
 export function ProjectSecrets({ id }: { id: string }) {
-  const all = useAnswer<SecretList>(SECRETS).data?.secrets;
+  const all = useAnswer<SecretList>(SECRETS).data?.secrets.filter(isUsersOwn);
   const { dialog, open, close } = useDialog();
   if (all === undefined) return null;
   const secrets = all.filter(({ name, apps }) => isWithin(`/${name}`, id) || apps.some((app) => isWithin(app, id)));
@@ -91,8 +99,8 @@ export function ProjectSecrets({ id }: { id: string }) {
       <ul className="items">
         {secrets.map((secret) => (
           <li key={secret.name}>
-            <div className="grow"><span className="mono name">{secret.name}</span><div className="why">Updated <Age at={secret.set} suffix=" ago" /> · <Users secret={secret} /></div></div>
-            <button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => set(secret.name)}>Set</button>
+            <div className="grow"><SecretName secret={secret} /><div className="why">Updated <Age at={secret.set} suffix=" ago" /> · <Users secret={secret} /></div></div>
+            <button type="button" className="quiet" aria-label={`Set ${labelOf(secret)}`} onClick={() => set(secret.name)}>Set</button>
           </li>
         ))}
       </ul>

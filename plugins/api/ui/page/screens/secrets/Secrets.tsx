@@ -8,6 +8,7 @@ import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { For } from "../../parts/role";
 import { Link, toApp, toJob } from "../../router";
 import { count, whole } from "../../text/format";
+import { isUsersOwn, secretTitle } from "../../text/secrets";
 import { SetSecret } from "./SetSecret";
 
 const NAMED = 6;
@@ -22,7 +23,18 @@ function UserLinks({ ids }: { ids: string[] }) {
   );
 }
 
-const usersOf = ({ apps, jobs = [] }: Secret): string[] => [...apps, ...jobs];
+const usersOf = ({ apps, jobs = [], variable }: Secret): string[] => variable?.users ?? [...apps, ...jobs];
+
+export const labelOf = ({ name, variable }: Secret): string => variable?.name ?? name;
+
+export function SecretName({ secret }: { secret: Secret }) {
+  return (
+    <>
+      <span className="mono name"><Breakable text={labelOf(secret)} /></span>
+      {secret.variable && <span className="muted"> variable of {secret.variable.project.slice(1)}</span>}
+    </>
+  );
+}
 
 export function Users({ secret }: { secret: Secret }) {
   const [users, { outdated }] = [usersOf(secret), secret];
@@ -35,13 +47,13 @@ export function Users({ secret }: { secret: Secret }) {
 }
 
 function Delete({ secret, onClose }: { secret: Secret; onClose: () => void }) {
-  const [users, { name }] = [usersOf(secret), secret];
+  const [users, name, title] = [usersOf(secret), labelOf(secret), secretTitle(secret.name)];
   const [typed, setTyped] = useState("");
   return (
-    <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={users.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
+    <ChangeDialog title={`Delete the ${title}?`} verb="Delete" isGrave isReady={users.length === 0 && typed === name} run={() => deleteSecret(secret.name)} done={`The ${title} is deleted.`} onClose={onClose}>
       {users.length > 0 ? <p>It cannot be deleted, because it is used by <UserLinks ids={users} />. Remove it from {users.length === 1 ? "there" : "all of them"} first.</p> : (
         <>
-          <p>This removes its older values too, so they will be missing if you roll an app back to a version that used them. This cannot be undone.</p>
+          <p>{secret.variable ? "The next deploy no longer gets this variable." : "This removes its older values too, so they will be missing if you roll an app back to a version that used them."} This cannot be undone.</p>
           <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
         </>
       )}
@@ -62,7 +74,7 @@ export function Secrets() {
       </Notice>
     );
   }
-  const { secrets, problems } = data;
+  const [secrets, { problems }] = [data.secrets.filter(isUsersOwn), data];
   return (
     <>
       <div className="top">
@@ -91,14 +103,14 @@ export function Secrets() {
               {secrets.map((secret) => (
                 <tr key={secret.name}>
                   <td className="flexible">
-                    <span className="mono name"><Breakable text={secret.name} /></span>
+                    <SecretName secret={secret} />
                     <div className="narrow why"><div>updated <Age at={secret.set} suffix=" ago" /></div><Users secret={secret} /></div>
                   </td>
                   <td className="flexible wide"><Users secret={secret} /></td>
                   <td className="wide num"><Age at={secret.set} suffix=" ago" /></td>
                   <td className="num">
-                    <For least="deployer"><button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => setSetting(secret.name)}>Set</button></For>
-                    <For least="deployer"><button type="button" className="quiet" aria-label={`Delete ${secret.name}`} onClick={() => setDeleting(secret)}>Delete</button></For>
+                    <For least="deployer"><button type="button" className="quiet" aria-label={`Set ${labelOf(secret)}`} onClick={() => setSetting(secret.name)}>Set</button></For>
+                    <For least="deployer"><button type="button" className="quiet" aria-label={`Delete ${labelOf(secret)}`} onClick={() => setDeleting(secret)}>Delete</button></For>
                   </td>
                 </tr>
               ))}
