@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/command_table.h"
@@ -461,7 +462,14 @@ static void complete_names(struct cli_session *s,
         /* People know a node by its host's name, and `--node` accepts it. */
         add_all(c, json_object_get(answer, "nodes"), "hostname");
     } else if (kind == CLI_SECRET && cli_get(s, "/muster/secrets", &answer) == CLI_DONE) {
-        add_all(c, json_object_get(answer, "secrets"), "name");
+        json_t *secrets = json_object_get(answer, "secrets");
+        for (size_t i = json_array_size(secrets); i-- > 0;) {
+            const char *name = cli_text(json_array_get(secrets, i), "name");
+            if (plug_project_secret_parse(name).kind != PLUG_SECRET_PLAIN) {
+                (void)json_array_remove(secrets, i);
+            }
+        }
+        add_all(c, secrets, "name");
     } else if (kind == CLI_PUSHED && cli_get(s, "/muster/images", &answer) == CLI_DONE) {
         add_all(c, json_object_get(answer, "images"), "name");
     } else if (kind == CLI_JOB && cli_get(s, "/muster/jobs", &answer) == CLI_DONE) {

@@ -164,6 +164,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     *out = (struct cli_applied){
         .one_off = json_incref(a.sources.stack.one_off),
         .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),
+        .run_secrets = json_incref(a.sources.stack.run_secrets),
         .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
                                       "0.4.0") == NULL,
         .has_changed = cli_applying_changes(&a) || a.has_sent_files,
@@ -184,6 +185,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     cli_planning_forget(&a);
     cli_sources_release(&a.sources);
     cli_turn_release(&a.turn);
+    json_decref(a.accepted);
     json_decref(a.steps.owed);
     json_decref(a.staging.sealed);
     json_decref(a.result);
@@ -195,6 +197,7 @@ void cli_applied_release(struct cli_applied *applied)
 {
     json_decref(applied->one_off);
     json_decref(applied->awaited_jobs);
+    json_decref(applied->run_secrets);
     json_decref(applied->diff);
     json_decref(applied->job_diff);
     json_decref(applied->deployment);

@@ -43,6 +43,7 @@ struct cli_applying {
     struct cli_turn turn;
     unsigned stale_count;
     bool has_sent_files;
+    json_t *accepted; /* what cli_origins_confirm_additions() has named, or NULL */
     struct cli_staging staging;
     struct cli_steps_taken steps;
 

@@ -6,6 +6,7 @@
 #include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "cli/output/change_label.h"
 #include "cli/session.h"
 #include "peers/older/words.h"
 
@@ -27,7 +28,10 @@ static char *value_text(const json_t *change, const char *side)
 
 static void print_change(struct cli_session *s, const json_t *change, bool is_new)
 {
-    const char *member = cli_text(change, "member");
+    mu_auto_free char *member = cli_change_label(cli_text(change, "member"));
+    if (member == NULL) {
+        return;
+    }
     const json_t *lines = json_object_get(change, "lines");
     mu_auto_free char *before = value_text(change, "before");
     mu_auto_free char *after = value_text(change, "after");

@@ -215,20 +215,26 @@ static json_t *describe_origin(const struct origin_checkout *c,
                      "variables", variables);
 }
 
-static bool would_change(const struct cli_applying *a,
-                         const json_t *row,
-                         const struct cmp_service_sources *service)
+static bool gets_changed_secret(const struct cli_applying *a,
+                                const struct cmp_service_sources *service)
 {
     size_t i;
     const json_t *name;
-    /* The definition of a job stays the same when its secret changes. */
     json_array_foreach (a->secrets, i, name) {
         if (json_is_string(name) &&
             plug_is_listed(&service->secrets, json_string_value(name))) {
             return true;
         }
     }
-    return cli_is(row, "action", "update");
+    return false;
+}
+
+/* The definition of a job stays the same when its secret changes. */
+static bool would_change(const struct cli_applying *a,
+                         const json_t *row,
+                         const struct cmp_service_sources *service)
+{
+    return gets_changed_secret(a, service) || cli_is(row, "action", "update");
 }
 
 static bool confirms_origin(const struct cli_session *s)
@@ -287,7 +293,11 @@ static void add_origin_reason(struct origin_check *k, const char *id, char *reas
     if (json_object_get(k->reasons, reason) == NULL) {
         (void)json_object_set_new(k->reasons, reason, json_array());
     }
-    (void)json_array_append_new(json_object_get(k->reasons, reason), json_string(id));
+    json_t *ids = json_object_get(k->reasons, reason);
+    const json_t *last = json_array_get(ids, json_array_size(ids) - 1);
+    if (!plug_same_text(json_string_value(last), id)) {
+        (void)json_array_append_new(ids, json_string(id));
+    }
     free(reason);
 }
 
@@ -398,4 +408,102 @@ int cli_origins_check(const struct cli_applying *a)
     return json_object_size(reasons) > 0
                ? report_origin_reasons(a->s, reasons, a->is_diff)
                : CLI_DONE;
+}
+
+/* ---- what this machine adds ---- */
+
+static bool is_new_override(const struct origin_check *k, const char *path)
+{
+    const char *id;
+    const json_t *record;
+    struct mu_strings recorded = {0};
+    bool knows_both = k->checkout.repository != NULL;
+    json_object_foreach (k->a->origins, id, record) {
+        decode_origin_names(json_object_get(record, "files"), &recorded);
+        knows_both &= json_object_get(record, "repository") != NULL;
+    }
+    mu_auto_free char *name = name_in_checkout(&k->checkout, path);
+    bool is_new = cli_origin_is_new_file(&recorded, name, knows_both);
+    mu_strings_release(&recorded);
+    return is_new && !is_tracked_in(&k->checkout, path);
+}
+
+static void add_replaced_reasons(struct origin_check *k,
+                                 const char *id,
+                                 const struct mu_strings *names)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        add_origin_reason(k, id,
+                          mu_xasprintf("the shell or an environment file replaces the "
+                                       "stored variable %s",
+                                       names->v[i]));
+    }
+}
+
+static void find_additions(struct origin_check *k)
+{
+    const struct cli_stack *stack = &k->a->sources.stack;
+    const char *override = stack->provenance.override_file;
+    mu_auto_free char *joining = NULL;
+    if (override != NULL) {
+        open_origin_checkout(k->a->s, stack, &k->checkout);
+        joining = is_new_override(k, override) ? name_in_checkout(&k->checkout, override)
+                                               : NULL;
+        close_origin_checkout(&k->checkout);
+    }
+    size_t i;
+    const json_t *row;
+    json_auto_t *rows = rows_with_origins(k->a);
+    json_array_foreach (rows, i, row) {
+        const char *id = cli_text(row, "id");
+        const struct cmp_service_sources *service = sources_with_id(stack, id);
+        if (!would_change(k->a, row, service) && !cli_is(row, "action", "create")) {
+            continue;
+        }
+        add_replaced_reasons(k, id, &service->replaced);
+        if (gets_changed_secret(k->a, service)) {
+            add_replaced_reasons(k, id, &service->replaced_in_secrets);
+        }
+        if (joining != NULL && plug_is_listed(&service->files, override)) {
+            add_origin_reason(
+                k, id,
+                mu_xasprintf("the file %s, which git does not track, is deployed for the "
+                             "first time",
+                             joining));
+        }
+    }
+}
+
+int cli_origins_confirm_additions(struct cli_applying *a)
+{
+    struct cli_session *s = a->s;
+    json_auto_t *reasons = json_object();
+    find_additions(&(struct origin_check){.a = a, .reasons = reasons});
+    /* A command that starts over does not ask again. */
+    if (json_object_size(reasons) == 0 || json_equal(reasons, a->accepted)) {
+        return CLI_DONE;
+    }
+    bool asks = !confirms_origin(s) && !cli_has(&s->args, CLI_YES) &&
+                isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+    /* With --progress=quiet, the session holds its messages back. */
+    int held_fd = s->err.fd;
+    s->err.fd = asks ? STDERR_FILENO : held_fd;
+    const char *reason;
+    const json_t *ids;
+    cli_hint(s, "Warning: Settings of this machine change the deployed project:");
+    json_object_foreach (reasons, reason, ids) {
+        mu_auto_free char *names = cli_joined(ids);
+        cli_hint(s, "  %s: %s", names, reason);
+    }
+    bool goes_on = !asks || cli_confirm(s, "Deploy these settings?");
+    s->err.fd = held_fd;
+    if (!goes_on) {
+        cli_error(s, "Nothing is changed.");
+        cli_hint(s, "To leave out an override file, name the other files with -f. To use "
+                    "a stored variable, remove it from the shell and the file.");
+        return CLI_FAILED;
+    }
+    json_decref(a->accepted);
+    a->accepted = json_incref(reasons);
+    return CLI_DONE;
 }

@@ -72,6 +72,13 @@ bool cli_origin_compare(const struct cli_origin *recorded,
     return out->has_other_repository || out->files.count > 0 || out->variables.count > 0;
 }
 
+bool cli_origin_is_new_file(const struct mu_strings *recorded,
+                            const char *name,
+                            bool has_same_root)
+{
+    return recorded->count > 0 && !lists_origin_file(recorded, name, has_same_root);
+}
+
 /* ---- names ---- */
 
 static const char *without_prefix(const char *text, const char *prefix)

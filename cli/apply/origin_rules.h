@@ -32,6 +32,12 @@ bool cli_origin_compare(const struct cli_origin *recorded,
                         const struct cli_origin_facts *now,
                         struct cli_origin_gaps *out);
 
+/* `recorded` has the files of all services. If it is empty, the project is new or its
+ * origin is unknown, and no file counts as new. */
+bool cli_origin_is_new_file(const struct mu_strings *recorded,
+                            const char *name,
+                            bool has_same_root);
+
 /* Return "host/path" for the URL of a git remote, the same for SSH and HTTPS, and without
  * credentials. Returns NULL for a local path or an unclear URL. The caller frees it. */
 char *cli_origin_repository(const char *url);

@@ -1,6 +1,7 @@
 /* See review.h. */
 #include "cli/apply/review.h"
 
+#include "apps/project_secrets.h"
 #include "cli/apply/corrected.h"
 #include "cli/apply/counted_ports.h"
 #include "cli/apply/cron_changes.h"
@@ -17,8 +18,10 @@
 void cli_review_print(const struct cli_applying *a, bool is_brief)
 {
     for (size_t i = 0; !a->s->is_brief && i < json_array_size(a->secrets); i++) {
-        cli_say(a->s, "set the secret %s (restarts the apps that use it)",
-                json_string_value(json_array_get(a->secrets, i)));
+        const struct plug_project_secret secret =
+            plug_project_secret_parse(json_string_value(json_array_get(a->secrets, i)));
+        cli_say(a->s, "set the %s %s (restarts the apps that use it)",
+                plug_secret_noun(secret), secret.key);
     }
     cli_diff_print_jobs(a->s, a->job_diff, a->diff, is_brief);
     cli_diff_print(a->s, a->diff, is_brief);
@@ -57,6 +60,10 @@ int cli_review_plan(struct cli_applying *a)
     }
     cli_review_print_unlisted(a);
     int status = cli_origins_check(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = cli_origins_confirm_additions(a);
     if (status != CLI_DONE) {
         return status;
     }

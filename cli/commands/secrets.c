@@ -9,6 +9,7 @@
 
 #include <muster/text.h>
 
+#include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
@@ -149,6 +150,54 @@ int cli_secret_store(struct cli_session *s,
     return status;
 }
 
+/* ---- users ---- */
+
+/* The row that has the deployed values: for a variable, that of its copy. May be NULL. */
+static const json_t *deployed_row(const json_t *secrets, const json_t *row)
+{
+    const char *name = cli_text(row, "name");
+    const struct plug_project_secret secret = plug_project_secret_parse(name);
+    if (secret.kind != PLUG_SECRET_VARIABLE) {
+        return row;
+    }
+    mu_auto_free char *copy = mu_xasprintf("%.*s" PLUG_DEPLOYED_VARIABLES "%s",
+                                           secret.project_len, name, secret.key);
+    return cli_find(secrets, "name", copy);
+}
+
+json_t *cli_secret_user_ids(const json_t *secrets, const json_t *row)
+{
+    const json_t *users = json_object_get(json_object_get(row, "variable"), "users");
+    if (users != NULL) {
+        return json_deep_copy(users);
+    }
+    /* A leader before 0.6.0 names the users of a variable only at its copy. */
+    const json_t *deployed = deployed_row(secrets, row);
+    json_t *ids = json_array();
+    (void)json_array_extend(ids, json_object_get(deployed, "apps"));
+    (void)json_array_extend(ids, json_object_get(deployed, "jobs"));
+    return ids;
+}
+
+char *cli_secret_users(const json_t *secrets, const json_t *row)
+{
+    size_t i;
+    json_t *id;
+    json_auto_t *ids = cli_secret_user_ids(secrets, row), *app_ids = json_array(),
+                *job_ids = json_array();
+    json_array_foreach (ids, i, id) {
+        bool is_app = json_is_string(id) && json_string_value(id)[0] == '/';
+        (void)json_array_append(is_app ? app_ids : job_ids, id);
+    }
+    mu_auto_free char *apps = cli_joined(app_ids);
+    mu_auto_free char *jobs = cli_joined(job_ids);
+    if (jobs[0] == '\0') {
+        return mu_steal(&apps);
+    }
+    return mu_xasprintf("%s%s%s %s", apps, apps[0] != '\0' ? "; " : "",
+                        json_array_size(job_ids) > 1 ? "jobs" : "job", jobs);
+}
+
 /* ---- the commands ---- */
 
 static const char *flag_text(const struct cli_session *s, enum cli_option option)
@@ -176,6 +225,14 @@ int cli_secret_set(struct cli_session *s)
     struct plug_secret_name name;
     if (!take_secret_name(s, &name)) {
         return CLI_USAGE;
+    }
+    const struct plug_project_secret secret = plug_project_secret_parse(name.s);
+    if (secret.kind == PLUG_SECRET_VARIABLE_COPY) {
+        cli_hint(
+            s,
+            "Warning: The next deploy overwrites this value. To change the variable, "
+            "run 'muster compose -p %.*s variables set %s'.",
+            secret.project_len, name.s, secret.key);
     }
     MU_AUTO_BUF(value, (size_t)CLI_SECRET_MAX_KIB * 1024);
     int status = cli_secret_read(
@@ -208,7 +265,20 @@ int cli_secret_set(struct cli_session *s)
     return status;
 }
 
-static void print_secrets(struct cli_session *s, const json_t *secrets)
+static json_t *rows_for_people(const json_t *secrets)
+{
+    size_t i;
+    json_t *row, *rows = json_array();
+    json_array_foreach (secrets, i, row) {
+        if (!plug_project_secret_parse(cli_text(row, "name")).is_internal) {
+            (void)json_array_append(rows, row);
+        }
+    }
+    return rows;
+}
+
+static void
+print_secrets(struct cli_session *s, const json_t *secrets, const json_t *rows)
 {
     static const struct cli_column columns[] = {
         {"NAME", false, false},
@@ -220,26 +290,30 @@ static void print_secrets(struct cli_session *s, const json_t *secrets)
     size_t i;
     json_t *secret;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
-    json_array_foreach (secrets, i, secret) {
+    bool has_variables = false;
+    json_array_foreach (rows, i, secret) {
         char age[CLI_AMOUNT_TEXT];
-        mu_auto_free char *apps = cli_joined(json_object_get(secret, "apps"));
-        const json_t *job_ids = json_object_get(secret, "jobs");
-        mu_auto_free char *jobs = cli_joined(job_ids);
-        size_t count = json_array_size(job_ids);
-        mu_auto_free char *users =
-            mu_xasprintf("%s%s%s%s", apps, apps[0] != '\0' && count > 0 ? "; " : "",
-                         count > 1    ? "jobs "
-                         : count == 1 ? "job "
-                                      : "",
-                         jobs);
-        mu_auto_free char *outdated = cli_joined(json_object_get(secret, "outdated"));
-        cli_table_add(&t, CLI_PLAIN, cli_text(secret, "name"));
+        const char *name = cli_text(secret, "name");
+        const struct plug_project_secret parsed = plug_project_secret_parse(name);
+        mu_auto_free char *variable =
+            parsed.kind == PLUG_SECRET_VARIABLE
+                ? mu_xasprintf("variable %s of %.*s", parsed.key, parsed.project_len,
+                               name)
+                : NULL;
+        mu_auto_free char *users = cli_secret_users(secrets, secret);
+        mu_auto_free char *outdated =
+            cli_joined(json_object_get(deployed_row(secrets, secret), "outdated"));
+        has_variables |= variable != NULL;
+        cli_table_add(&t, CLI_PLAIN, variable != NULL ? variable : name);
         cli_table_add(&t, CLI_PLAIN,
                       cli_format_age(cli_text(secret, "set"), rt_clock_wall_ms(), age));
         cli_table_add(&t, CLI_PLAIN, users);
         cli_table_add(&t, CLI_YELLOW, outdated);
     }
     cli_print_table(s, &t);
+    if (has_variables) {
+        cli_hint(s, "To change a variable: muster compose -p PROJECT variables set NAME");
+    }
 }
 
 int cli_secret_list(struct cli_session *s)
@@ -252,14 +326,15 @@ int cli_secret_list(struct cli_session *s)
     const char *group = s->args.words.count > 0 ? s->args.words.v[0] : "";
     json_t *secrets = json_object_get(answer, "secrets");
     cli_keep_below(secrets, group, (const char *[]){"name", "apps", NULL});
+    json_auto_t *rows = rows_for_people(secrets);
     if (s->wants_json) {
         cli_print_json(s, json_incref(answer));
-    } else if (json_array_size(secrets) == 0 && group[0] != '\0') {
+    } else if (json_array_size(rows) == 0 && group[0] != '\0') {
         cli_say(s, "There are no secrets of '%s'.", group);
-    } else if (json_array_size(secrets) == 0) {
+    } else if (json_array_size(rows) == 0) {
         cli_say(s, "There are no secrets. 'muster secret set NAME' stores one.");
     } else {
-        print_secrets(s, secrets);
+        print_secrets(s, secrets, rows);
     }
     size_t i;
     json_t *problem;
@@ -270,15 +345,39 @@ int cli_secret_list(struct cli_session *s)
     return CLI_DONE;
 }
 
+/* The leader cannot refuse this, because `compose variables rm` uses the same route. */
+static int check_variable_unused(struct cli_session *s, const char *name)
+{
+    const struct plug_project_secret secret = plug_project_secret_parse(name);
+    if (secret.kind != PLUG_SECRET_VARIABLE) {
+        return CLI_DONE;
+    }
+    json_auto_t *listing = NULL;
+    int status = cli_get(s, "/muster/secrets", &listing);
+    const json_t *secrets = json_object_get(listing, "secrets");
+    mu_auto_free char *users = cli_secret_users(secrets, cli_find(secrets, "name", name));
+    if (status != CLI_DONE || users[0] == '\0') {
+        return status;
+    }
+    cli_error(s, "The variable %s is used by %s.", secret.key, users);
+    cli_hint(s, "To remove it anyway, run 'muster compose -p %.*s variables rm %s'.",
+             secret.project_len, name, secret.key);
+    return CLI_CONFLICT;
+}
+
 int cli_secret_delete(struct cli_session *s)
 {
     struct plug_secret_name name;
     if (!take_secret_name(s, &name)) {
         return CLI_USAGE;
     }
+    int status = check_variable_unused(s, name.s);
+    if (status != CLI_DONE) {
+        return status;
+    }
     mu_auto_free char *path = mu_xasprintf("/muster/secrets/%s", name.s);
     struct cli_reply r;
-    int status = cli_ask(s, "DELETE", path, NULL, &r);
+    status = cli_ask(s, "DELETE", path, NULL, &r);
     if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);
     } else if (status == CLI_DONE && s->wants_json) {

@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 
+#include <jansson.h>
+
 struct cli_session;
 struct mu_buf;
 struct termios;
@@ -12,6 +14,12 @@ struct termios;
 int cli_secret_set(struct cli_session *s);
 int cli_secret_list(struct cli_session *s);
 int cli_secret_delete(struct cli_session *s);
+
+/* Return a new list of the apps and jobs that use a row of `secrets`, the list of GET
+ * /muster/secrets. */
+json_t *cli_secret_user_ids(const json_t *secrets, const json_t *row);
+/* The same as text, which the caller frees. */
+char *cli_secret_users(const json_t *secrets, const json_t *row);
 
 /* Read one line from the terminal, which has the settings `before`, without showing it.
  * Returns the exit status. */

@@ -341,11 +341,11 @@ const json_t *cmp_list_secrets(void *arg)
     struct cmp_choice *c = arg;
     if (c->secret_names == NULL) {
         size_t i;
-        const json_t *row;
+        json_t *row;
         json_auto_t *listing = ask_for_secrets(c);
         c->secret_names = json_object();
         json_array_foreach (json_object_get(listing, "secrets"), i, row) {
-            cmp_json_set(c->secret_names, cli_text(row, "name"), json_true());
+            cmp_json_set(c->secret_names, cli_text(row, "name"), json_incref(row));
         }
     }
     return c->secret_names;

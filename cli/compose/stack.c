@@ -59,6 +59,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->whole_jobs);
     json_decref(stack->one_off);
     json_decref(stack->awaited_jobs);
+    json_decref(stack->run_secrets);
     *stack = (struct cli_stack){0};
 }
 

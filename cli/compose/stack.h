@@ -26,7 +26,7 @@ struct cmp_cluster {
     /* The rows of GET /muster/approvals. NULL if the caller may take any name of a
      * container or a volume. */
     json_t *approvals;
-    json_t *secret_names; /* the keys are the stored secrets that the user may see */
+    json_t *secret_names; /* a name -> the row of a secret that the user may see */
     /* Each has a "hostname" and a "version". NULL if no version is known. */
     json_t *oldest_master, *oldest_agent;
     size_t host_count;
@@ -95,6 +95,8 @@ struct cli_stack {
     json_t *whole_apps, *whole_jobs;
     json_t *one_off;      /* the job of `compose run`, or NULL */
     json_t *awaited_jobs; /* the ids of the jobs that must run before `one_off` */
+    /* As `secrets`: those that `compose run` must not store under these names. */
+    json_t *run_secrets;
 };
 
 /* Create the empty lists and objects that a translation fills. */

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/anonymous.h"
 #include "cli/compose/backups.h"
@@ -388,19 +387,17 @@ static char *find_group_early(const struct stored_lookup *lookup)
     return group;
 }
 
-static bool has_stored_variable(void *arg, const char *name)
+static const json_t *get_stored_row(void *arg, const char *directory, const char *key)
 {
     struct stored_lookup *lookup = arg;
     if (lookup->group == NULL) {
         lookup->group = find_group_early(lookup);
     }
     if (lookup->group[0] == '\0') {
-        return false;
+        return NULL;
     }
-    mu_auto_free char *secret =
-        mu_xasprintf("%s" PLUG_STORED_VARIABLES "%s", lookup->group + 1, name);
-    return json_object_get(lookup->request->list_secrets(lookup->request->arg), secret) !=
-           NULL;
+    mu_auto_free char *secret = mu_xasprintf("%s%s%s", lookup->group + 1, directory, key);
+    return json_object_get(lookup->request->list_secrets(lookup->request->arg), secret);
 }
 
 void cmp_translate(const struct cmp_world *world,
@@ -416,7 +413,7 @@ void cmp_translate(const struct cmp_world *world,
     cli_stack_init(stack);
     json_auto_t *scans = json_object(), *packs = json_object(), *facts = json_array();
     struct stored_lookup lookup = {.world = world, .request = request};
-    const struct cmp_stored_names stored = {has_stored_variable, &lookup};
+    const struct cmp_stored_names stored = {get_stored_row, &lookup};
     struct cmp_run r = {.world = world,
                         .stored = request->list_secrets != NULL ? &stored : NULL,
                         .errors = out->errors,
@@ -444,6 +441,7 @@ void cmp_translate(const struct cmp_world *world,
             stack->group = cmp_outline(&r, &project, all.group);
         } else {
             translate_project(&all, request, stack);
+            stack->provenance.override_file = mu_xstrdup(project.override_file);
         }
         CMP_EACH(service, project.inactive)
         {

@@ -49,9 +49,11 @@ struct cmp_world {
     const struct cmp_packer *packer; /* NULL: the command uploads nothing */
 };
 
-/* Tells which variables the cluster stores for the project. */
+/* Tells what the cluster stores for the project. */
 struct cmp_stored_names {
-    bool (*has)(void *arg, const char *name);
+    /* Lend the row of GET /muster/secrets, or return NULL. `directory` is one of
+     * apps/project_secrets.h, or "/". */
+    const json_t *(*get)(void *arg, const char *directory, const char *key);
     void *arg;
 };
 
@@ -70,6 +72,7 @@ struct cmp_run {
     const struct cmp_stored_names *stored; /* NULL: there are none */
     /* The keys are the variables that got a value from this machine. May be NULL. */
     struct cmp_node *local_variables;
+    json_t *client_variables; /* see struct cmp_wishes */
     /* A gap is an unset variable without a default, or a missing environment file. */
     size_t gap_count;
     bool tolerates_gaps; /* they are no errors */

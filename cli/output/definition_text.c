@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "cli/output/change_label.h"
 #include "definitions/changes/codec_hiding.h"
 #include "definitions/changes/hiding.h"
 
@@ -104,6 +106,20 @@ static void put_titled(const char *title, const char *lines, struct mu_buf *out)
     }
 }
 
+/* The references in the other values name the stored variables. */
+static void drop_variable_carriers(json_t *env)
+{
+    const char *name;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe (env, next, name, value) {
+        if (json_is_object(value) &&
+            strncmp(name, PLUG_VARIABLE_PREFIX, strlen(PLUG_VARIABLE_PREFIX)) == 0) {
+            (void)json_object_del(env, name);
+        }
+    }
+}
+
 void cli_compose_text(json_t *summary, const json_t *definition, struct mu_buf *out)
 {
     static const char *const fields[][2] = {
@@ -120,7 +136,11 @@ void cli_compose_text(json_t *summary, const json_t *definition, struct mu_buf *
     }
     for (i = 0; i < MU_COUNT_OF(fields); i++) {
         MU_AUTO_BUF(text, FIELD_TEXT_MAX);
-        cli_member_text(fields[i][1], json_object_get(definition, fields[i][1]), &text);
+        json_auto_t *value = json_copy(json_object_get(definition, fields[i][1]));
+        if (strcmp(fields[i][1], "env") == 0) {
+            drop_variable_carriers(value);
+        }
+        cli_member_text(fields[i][1], value, &text);
         put_titled(fields[i][0], mu_buf_str(&text), out);
     }
 }
@@ -133,8 +153,13 @@ static void put_change(const json_t *change, struct mu_buf *out)
     json_auto_t *after = mrt_json_hidden(member, json_object_get(change, "after"));
     bool is_pin = strncmp(member, pin, strlen(pin)) == 0;
     bool is_image = strcmp(member, "container.docker.image") == 0;
-    (void)mu_buf_printf(out, "%s%s ", is_pin ? "secret " : "",
-                        is_image ? "image" : member + (is_pin ? strlen(pin) : 0));
+    if (is_pin) {
+        const struct plug_project_secret secret =
+            plug_project_secret_parse(member + strlen(pin));
+        (void)mu_buf_printf(out, "%s %s ", plug_secret_noun(secret), secret.key);
+    } else {
+        (void)mu_buf_printf(out, "%s ", is_image ? "image" : member);
+    }
     if (after == NULL) {
         (void)mu_buf_puts(out, "removed");
         return;
@@ -171,8 +196,12 @@ void cli_changes_text(const json_t *version, struct mu_buf *out)
     } else if (json_array_size(changes) == 0) {
         (void)mu_buf_puts(out, "restarted");
     }
+    size_t count = 0;
     json_array_foreach (changes, i, one) {
-        (void)mu_buf_puts(out, i > 0 ? ", " : "");
-        put_change(one, out);
+        mu_auto_free char *shown = cli_change_label(cli_text(one, "member"));
+        if (shown != NULL) {
+            (void)mu_buf_puts(out, count++ > 0 ? ", " : "");
+            put_change(one, out);
+        }
     }
 }

@@ -5,6 +5,7 @@
 
 #include <muster/buf.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
 
@@ -43,7 +44,7 @@ void cli_rollback_lines(const json_t *rollback, struct mu_strings *out)
         if (strncmp(member, pin, strlen(pin)) != 0) {
             add_name(&members, member);
         } else if (json_object_get(one, "after") != NULL) {
-            add_name(&secrets, member + strlen(pin));
+            add_name(&secrets, plug_project_secret_parse(member + strlen(pin)).key);
         }
     }
     json_array_foreach (json_object_get(rollback, "kept"), i, one) {

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/commands/app_changes.h"
@@ -16,6 +17,7 @@
 #include "cli/images/pulls.h"
 #include "cli/output/advice.h"
 #include "cli/output/amounts.h"
+#include "cli/output/change_label.h"
 #include "cli/projects/previews.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
@@ -83,15 +85,20 @@ put_release_changes(const json_t *release, const char *project, struct mu_buf *o
                             cli_is_below(id, project) && strcmp(id, project) != 0
                                 ? id + strlen(project) + 1
                                 : id);
+        size_t count = 0;
         json_array_foreach (json_object_get(change, "changes"), k, detail) {
-            (void)mu_buf_printf(out, "%s%s", k == 0 ? " (" : ", ",
-                                cli_text(detail, "member"));
+            mu_auto_free char *member = cli_change_label(cli_text(detail, "member"));
+            if (member != NULL) {
+                (void)mu_buf_printf(out, "%s%s", count++ == 0 ? " (" : ", ", member);
+            }
         }
-        (void)mu_buf_puts(out, k > 0 ? ")" : "");
+        (void)mu_buf_puts(out, count > 0 ? ")" : "");
     }
     json_array_foreach (json_object_get(release, "secrets"), k, change) {
-        (void)mu_buf_printf(out, "%sset secret %s", i + k == 0 ? ": " : "; ",
-                            json_string_value(change));
+        const struct plug_project_secret secret = plug_project_secret_parse(
+            json_is_string(change) ? json_string_value(change) : "");
+        (void)mu_buf_printf(out, "%sset %s %s", i + k == 0 ? ": " : "; ",
+                            plug_secret_noun(secret), secret.key);
     }
 }
 
@@ -227,6 +234,24 @@ static void say_project_notes(struct cli_session *s, const json_t *project)
     say_release_reason(s, json_object_get(project, "release"));
 }
 
+static void say_project_secrets(struct cli_session *s, const json_t *secrets)
+{
+    size_t i, count = 0;
+    const json_t *row;
+    json_auto_t *variables = json_array();
+    json_array_foreach (secrets, i, row) {
+        const struct plug_project_secret secret =
+            plug_project_secret_parse(cli_text(row, "name"));
+        if (secret.kind == PLUG_SECRET_VARIABLE) {
+            (void)json_array_append_new(variables, json_string(secret.key));
+        } else if (!secret.is_internal) {
+            cli_say(s, "%-10s %s%s", count++ == 0 ? "Secrets" : "", secret.key,
+                    has_project_flag(row, "applied") ? " (from its files)" : "");
+        }
+    }
+    cli_say_titled(s, "Variables", variables);
+}
+
 static void say_project_parts(struct cli_session *s, const json_t *project)
 {
     size_t i;
@@ -239,10 +264,7 @@ static void say_project_parts(struct cli_session *s, const json_t *project)
         cli_say(s, "%-10s %s of %s, on %s", i == 0 ? "Volumes" : "",
                 cli_text(row, "path"), cli_text(row, "app"), cli_text(row, "host"));
     }
-    json_array_foreach (json_object_get(project, "secrets"), i, row) {
-        cli_say(s, "%-10s %s%s", i == 0 ? "Secrets" : "", cli_text(row, "name"),
-                has_project_flag(row, "applied") ? " (from its files)" : "");
-    }
+    say_project_secrets(s, json_object_get(project, "secrets"));
     cli_say_titled(s, "Images", json_object_get(project, "images"));
     json_array_foreach (json_object_get(project, "apps"), i, row) {
         if (json_object_get(row, "manual") != NULL) {

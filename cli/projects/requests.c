@@ -13,6 +13,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
+#include "cli/output/change_label.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/replaced.h"
@@ -164,7 +165,7 @@ static char *object_of_step(const json_t *step)
 {
     const char *id = cli_text(step, "id"), *slash = strrchr(id, '/');
     bool is_secret = cli_is(step, "kind", "secret") && slash != NULL;
-    if (is_secret && strstr(id, PLUG_DEPLOYED_VARIABLES) != NULL) {
+    if (is_secret && plug_project_secret_parse(id).kind == PLUG_SECRET_VARIABLE_COPY) {
         return mu_xasprintf("deployed value of the variable %s", slash + 1);
     }
     if (is_secret && plug_is_registry_secret(id)) {
@@ -180,7 +181,10 @@ static void print_project_plan(struct cli_session *s, const json_t *plan)
     json_array_foreach (json_object_get(plan, "steps"), i, item) {
         json_auto_t *members = json_array();
         json_array_foreach (json_object_get(item, "changes"), k, change) {
-            (void)json_array_append(members, json_object_get(change, "member"));
+            mu_auto_free char *member = cli_change_label(cli_text(change, "member"));
+            if (member != NULL) {
+                (void)json_array_append_new(members, json_string(member));
+            }
         }
         mu_auto_free char *names = cli_joined(members);
         mu_auto_free char *object = object_of_step(item);

@@ -38,6 +38,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_REGISTRY_AUTH,
                             VERB_SCALE,
                             VERB_FORCE,
+                            CLI_YES,
                             CLI_DRY_RUN,
                             CLI_NETWORK,
                             CLI_MOVED_PORT,
@@ -264,10 +265,12 @@ const struct cli_command cli_area_compose[] = {
      .text = "A stored variable fills ${NAME} in environment, command, health checks and "
              "secrets, unless the shell or .env sets it. No command shows a stored "
              "value. A changed value takes effect with the next 'muster compose up'. "
-             "'set' reads the value from a prompt, a pipe or a file.\n\n"
+             "'set' reads the value from a prompt, a pipe or a file. Imported "
+             "variables also reach the services that name their file in env_file.\n\n"
              "  muster compose variables set NAME [FILE]\n"
              "  muster compose variables import ENV_FILE [NAME...]\n"
              "  muster compose variables rm NAME...",
+     .options = CLI_OPTIONS(CLI_YES),
      VERB},
     {.name = "compose logout",
      .arguments = "REGISTRY",

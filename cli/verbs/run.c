@@ -17,6 +17,7 @@
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/verbs/images.h"
+#include "cli/verbs/run_secrets.h"
 
 /* ---- the copy of the service ---- */
 
@@ -291,7 +292,16 @@ int verb_run(struct verb *v)
     v->wishes.arg = v;
     status = status != CLI_DONE ? status : verb_apply(v, &applied);
     status = status != CLI_DONE ? status : run_awaited_jobs(v, applied.awaited_jobs);
+    struct mu_strings copies = {0};
+    if (status == CLI_DONE) {
+        status = verb_run_secrets_store(v, applied.run_secrets, bits[2], applied.one_off,
+                                        &copies);
+    }
     status = status != CLI_DONE ? status : run_one_off(v, &applied, key);
+    if (!verb_has(v, VERB_RUN_DETACH)) {
+        verb_run_secrets_delete(v, &copies);
+    }
+    mu_strings_release(&copies);
     cli_applied_release(&applied);
     return status;
 }

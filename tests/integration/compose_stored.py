@@ -1,6 +1,7 @@
 """A project's stored variables and registry credentials, as a deployer uses them from several checkouts. Run under with-dockerd."""
 import json
 import os
+import shlex
 import subprocess
 
 import cluster
@@ -27,11 +28,13 @@ class Checkout:
         self.dir, self.file = C.dir / name, {"name": project, "services": services, **top}
         (self.dir / ".docker").mkdir(parents=True)
 
-    def muster(self, *words, status=0, given="", who="deployer", **more):
+    def muster(self, *words, status=0, given="", who="deployer", typed=None, **more):
         (self.dir / "compose.yaml").write_text(json.dumps(self.file, indent=1))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(self.dir), "DOCKER_CONFIG": "", **more}
-        done = subprocess.run([os.path.abspath(cluster.MUSTER), *words], env=env, cwd=self.dir, input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=300)
+        command = [os.path.abspath(cluster.MUSTER), *words]
+        if typed is not None:
+            command, given = ["script", "-qec", shlex.join(command), "/dev/null"], typed
+        done = subprocess.run(command, env=env, cwd=self.dir, input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
         print("$ muster", *words, f"\n{done.stdout}", flush=True)
         check(done.returncode == status, f"{words} exits with {status}", done.returncode, done.stdout)
         check(not any(secret in done.stdout for secret in (MARK, PASSWORD, login(PASSWORD)["auth"])), f"{words} prints no value")
@@ -117,6 +120,52 @@ def mistakes_are_refused():
         body = {"definitions": [{"id": "/blog", "apps": []}], "secrets": {"blog/copy": {"parts": parts}}}
         response = cluster.request(C.api, "POST", "/muster/releases?dryRun=true", body, headers=bearer(TOKENS["stranger"]))
         check(response[0] == status, f"the parts {parts[:1]} get {status}", response)
+
+
+def imported_variables_take_the_place_of_their_file():
+    services = {"web": service("${IMAGE:-none}", env_file=".env"), "db": service(env_file="db.env", secrets=["key"])}
+    laptop, ci = (Checkout(name, "shop/files", services, secrets={"key": {"environment": "KEY"}}) for name in ("importer", "bare"))
+    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\n")
+    (laptop.dir / "db.env").write_text("PW=other\nOWN=db\n")
+    said = laptop("variables", "import", ".env")
+    check("BASE: skipped" in said and "IMAGE: skipped" in said, "the client's variables are named", said)
+    laptop("variables", "import", "db.env", status=1)
+    laptop("variables", "import", "db.env", "OWN")
+    laptop("variables", "set", "KEY", given=MARK)
+    ci("up", "--wait", IMAGE="busybox")
+    ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no}"
+    seen = inside("shop/files/web", ask), inside("shop/files/db", ask)
+    check(seen == (f"{MARK} . no busybox no\n", "no no. db no no\n"), "each service has the variables of its own file", seen)
+
+    users = {row["name"]: row["users"] for row in json.loads(ci("variables", "--json"))["variables"]}
+    check(users["KEY"] == users["OWN"] == ["/shop/files/db"], "a variable has its users, also through a secret", users)
+    ci("variables", "set", "PW", given=f"{MARK}2")
+    said = ci.muster("secret", "list", "shop/files") + ci.muster("app", "show", "shop/files") + ci("diff", IMAGE="busybox", status=7)
+    check("/_" not in said and "MUSTER_VARIABLE" not in said, "no view has an internal name", said)
+    ci.muster("secret", "delete", "shop/files/_variables/KEY", status=5)
+    ci("variables", "rm", "KEY", typed="n\n", status=1)
+    ci("variables", "rm", "KEY", "PW", "OWN")
+    check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
+
+
+def a_laptop_changes_production_only_on_purpose():
+    ci = Checkout("accident", "shop/accident", {"web": service(environment={"A": "${V}"}, secrets=["key"])}, secrets={"key": {"file": "key"}})
+    (ci.dir / "key").write_text("production")
+    ci("variables", "set", "V", given=MARK)
+    ci("up", "--wait", typed="")
+    before = C.get("/muster/secrets")["secrets"]
+    (ci.dir / "key").write_text("laptop")
+    check("LAPTOP" in ci("run", "--rm", "web", "sh", "-c", "tr a-z A-Z </run/secrets/key"), "a run gets the local secret")
+    (ci.dir / "key").write_text("production")
+    for name, text in (".env", "V=development"), ("compose.override.yaml", "services: {web: {environment: {DEBUG: '1'}}}"):
+        (ci.dir / name).write_text(text)
+        check("[y/N]" in ci("up", "--wait", typed="n\n", status=1), f"a terminal is asked about {name}")
+        (ci.dir / name).unlink()
+    check(C.get("/muster/secrets")["secrets"] == before, "no secret has changed, and none is left over")
+    (ci.dir / name).write_text(text)
+    check(name in ci("up", "--wait"), "without a terminal, there is a warning")
+    (ci.dir / name).write_text(text.replace("1", "2"))
+    ci("up", "--wait", typed="")
 
 
 def jobs_follow_the_release_and_errors_quote_no_value():
@@ -300,6 +349,7 @@ if __name__ == "__main__":
                 TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
+                             imported_variables_take_the_place_of_their_file, a_laptop_changes_production_only_on_purpose,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,

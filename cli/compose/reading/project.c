@@ -10,6 +10,7 @@
 #include "base/parse.h"
 #include "base/utf8.h"
 #include "cli/compose/reading/forms.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/compose/reading/provenance.h"
 #include "cli/compose/reading/references.h"
 #include "kit/texts.h"
@@ -195,6 +196,12 @@ static void interpolate_around_gaps(struct file_set *f, struct cmp_node *section
 
 static bool settle_document(struct file_set *f, struct cmp_node *document)
 {
+    /* In a copy, because a setting with a gap is dropped below. */
+    if (f->r->client_variables != NULL) {
+        struct cmp_node *whole = cmp_copy(f->r, document);
+        interpolate_tree(f, whole);
+        cmp_references_check(f->r, whole);
+    }
     if (f->r->tolerates_gaps) {
         CMP_EACH(section, document)
         {
@@ -495,15 +502,21 @@ static struct cmp_node *usual_files(struct cmp_run *r, const char *folder, bool 
 }
 
 static struct cmp_node *choose_files(const struct file_set *f,
-                                     const struct cmp_request *request)
+                                     const struct cmp_request *request,
+                                     const char **out_override)
 {
     const char *separator = cmp_variable(&f->scope, "COMPOSE_PATH_SEPARATOR");
     struct cmp_node *named = list_in_variable(
         f, "COMPOSE_FILE", separator != NULL && separator[0] != '\0' ? separator : ":");
+    *out_override = NULL;
+    if (request->paths.count == 0 && named->count > 0) {
+        return named;
+    }
     if (request->paths.count == 0) {
-        return named->count > 0
-                   ? named
-                   : usual_files(f->r, f->folder, request->wishes.may_lack_file);
+        struct cmp_node *found =
+            usual_files(f->r, f->folder, request->wishes.may_lack_file);
+        *out_override = found->count > 1 ? cmp_absolute(f->r, found->last->text) : NULL;
+        return found;
     }
     if (named->count > request->paths.count) {
         cmp_warn(f->r, NULL,
@@ -572,6 +585,63 @@ static bool has_profile(const struct cmp_node *services, const char *name)
     return strcmp(name, "*") == 0;
 }
 
+/* A variable that the import has left in the file may come from the shell instead, but
+ * only if the Compose file has taken it from there. A name such as USER must not. */
+static void take_unimported(struct file_set *f,
+                            const struct cmp_node *file,
+                            const char *path,
+                            const json_t *record,
+                            struct cmp_node *map)
+{
+    size_t i;
+    const json_t *listed;
+    const struct cmp_scope *shell = &f->scope;
+    while (shell->outer != NULL) {
+        shell = shell->outer;
+    }
+    json_array_foreach (json_object_get(record, "local"), i, listed) {
+        const char *name = mu_arena_strdup(&f->r->arena, json_string_value(listed));
+        if (name == NULL) {
+            continue;
+        }
+        if (cmp_member(f->r->local_variables, name) != NULL &&
+            cmp_variable(shell, name) != NULL) {
+            cmp_put_text(f->r, map, name, cmp_variable(shell, name))->place.file = path;
+        } else {
+            cmp_warn(f->r, file,
+                     "'%s' is missing, and its variable %s was not imported, so the "
+                     "service lacks it.",
+                     path, name);
+        }
+    }
+}
+
+/* The file's own lines win over the variables that were imported from it. */
+static void read_imported_file(struct file_set *f,
+                               const struct cmp_scope *scope,
+                               const struct cmp_node *file,
+                               const char *path,
+                               const json_t *record)
+{
+    struct cmp_run *r = f->r;
+    struct plug_reference ref;
+    cmp_import_put(r, record, path, scope->map);
+    if (is_a_file(r, path)) {
+        cmp_env_file_read(r, scope, file, path, cmp_is(file, "format", "raw"));
+    } else {
+        take_unimported(f, file, path, record, scope->map);
+    }
+    CMP_EACH(pair, scope->map)
+    {
+        if (cmp_import_lists(record, "stored", pair->key)) {
+            cmp_note_use(r, pair, CMP_USES_VARIABLE, pair->key);
+            if (!cmp_reference_find(r, pair->text, &ref)) {
+                cmp_note_local(r, pair->key);
+            }
+        }
+    }
+}
+
 /* Put the pairs of the service's files below those of its member `key`. */
 static void read_pair_files(struct file_set *f,
                             struct cmp_node *service,
@@ -586,8 +656,14 @@ static void read_pair_files(struct file_set *f,
     CMP_EACH(file, cmp_get(service, files))
     {
         const char *path = cmp_path(r, file->folder, cmp_text(file, "path", file->text));
-        if (cmp_is(file, "required", "false") ? is_a_file(r, path)
-                                              : !is_tolerated_gap(r, path)) {
+        const json_t *record =
+            strcmp(files, "env_file") == 0
+                ? cmp_import_get(r, cmp_import_path(r, f->folder, path))
+                : NULL;
+        if (record != NULL) {
+            read_imported_file(f, &scope, file, path, record);
+        } else if (cmp_is(file, "required", "false") ? is_a_file(r, path)
+                                                     : !is_tolerated_gap(r, path)) {
             cmp_env_file_read(r, &scope, file, path, cmp_is(file, "format", "raw"));
         }
     }
@@ -671,7 +747,7 @@ bool cmp_project_read(struct cmp_run *r,
             ? list_of_texts(r, request->env_files.v, request->env_files.count)
             : list_in_variable(&start, "COMPOSE_ENV_FILES", ",");
     read_variables(&start, env_files);
-    const struct cmp_node *paths = choose_files(&start, request);
+    const struct cmp_node *paths = choose_files(&start, request, &out->override_file);
     if (paths->first == NULL) {
         return false;
     }
@@ -700,6 +776,7 @@ bool cmp_project_read(struct cmp_run *r,
     /* Not earlier, because a gap in the name or in --env-file may select another project.
      */
     r->tolerates_gaps = request->wishes.has_gaps != NULL;
+    r->client_variables = request->wishes.client_variables;
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {
         choose_services(&f, request, out);

@@ -22,6 +22,9 @@ struct cmp_wishes {
      * lack a variable or an environment file, and *has_gaps tells whether there are any.
      */
     bool *has_gaps;
+    /* Gets the variables whose values the client needs, each with the name of a setting
+     * that uses it. It may be NULL. */
+    json_t *client_variables;
     /* The next members choose a part of the project (wishes/part.h). Named services
      * switch their profiles on. */
     const char *const *services;
@@ -78,6 +81,7 @@ struct cmp_project {
     struct cmp_node *inactive; /* a list: the names of services whose profiles are off */
     struct cmp_node *profiles; /* a map, whose keys are all profiles */
     const char *name, *folder;
+    const char *override_file; /* that was found without being named; NULL: none */
 };
 
 /* Returns false if there are errors. */

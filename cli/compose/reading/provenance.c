@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/apps.h"
 #include "cli/fields.h"
@@ -166,6 +167,41 @@ static void collect_secret_names(const struct cmp_app *a, struct mu_strings *out
     }
 }
 
+static bool is_overridden(struct cmp_run *r, const char *name)
+{
+    return cmp_member(r->local_variables, name) != NULL && r->stored != NULL &&
+           r->stored->get(r->stored->arg, PLUG_STORED_VARIABLES, name) != NULL;
+}
+
+static void collect_replaced(const struct cmp_apps *all,
+                             const struct cmp_app *a,
+                             struct cmp_service_sources *out)
+{
+    const json_t *stored =
+        cli_find(a->is_job ? all->cluster->jobs : all->cluster->apps, "id", a->id);
+    const json_t *deployed =
+        json_object_get(a->is_job ? json_object_get(stored, "run") : stored, "secrets");
+    for (size_t i = 0; i < out->variables.count; i++) {
+        const char *name = out->variables.v[i];
+        mu_auto_free char *key = mu_xasprintf(PLUG_VARIABLE_PREFIX "%s", name);
+        if (json_object_get(deployed, key) != NULL && is_overridden(all->r, name)) {
+            add_source_name(&out->replaced, name);
+        }
+    }
+    CMP_EACH(entry, stored != NULL ? cmp_get(a->service, "secrets") : NULL)
+    {
+        const struct cmp_node *variable = cmp_get(
+            cmp_member(cmp_get(all->root, "secrets"), cmp_text(entry, "source", "")),
+            "environment");
+        for (const struct cmp_use *use = variable != NULL ? variable->uses : NULL;
+             use != NULL; use = use->next) {
+            if (use->kind == CMP_USES_VARIABLE && is_overridden(all->r, use->name)) {
+                add_source_name(&out->replaced_in_secrets, use->name);
+            }
+        }
+    }
+}
+
 void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *out)
 {
     out->folder = mu_xstrdup(cmp_absolute(all->r, all->folder));
@@ -181,6 +217,7 @@ void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *o
             .id = mu_xstrdup(a->original != NULL ? a->original->id : a->id),
             .is_one_off = a->original != NULL};
         collect_settings(all, a, &service);
+        collect_replaced(all, a, &service);
         collect_env_files(all->r, a->service, &service);
         collect_secret_names(a, &service.secrets);
         MU_VEC_PUSH(&out->services, service);
@@ -201,9 +238,12 @@ void cmp_provenance_release(struct cmp_provenance *p)
         mu_strings_release(&service->unset);
         mu_strings_release(&service->environment);
         mu_strings_release(&service->secrets);
+        mu_strings_release(&service->replaced);
+        mu_strings_release(&service->replaced_in_secrets);
         free(service->id);
     }
     MU_VEC_RELEASE(&p->services);
     mu_strings_release(&p->read_files);
     free(p->folder);
+    free(p->override_file);
 }

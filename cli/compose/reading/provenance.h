@@ -51,11 +51,15 @@ struct cmp_service_sources {
     struct mu_strings unset;       /* without those that are known to change nothing */
     struct mu_strings environment; /* the names of the container's variables */
     struct mu_strings secrets;     /* the names of its stored secrets */
+    /* Stored variables that get a value from this machine: those that the deployed
+     * service takes from the cluster, and those that fill one of its secrets. */
+    struct mu_strings replaced, replaced_in_secrets;
     MU_VEC(struct cmp_env_file_source) env_files;
 };
 
 struct cmp_provenance { /* zeroed: no Compose project */
     char *folder;
+    char *override_file;          /* see struct cmp_project */
     struct mu_strings read_files; /* also by `include`, `extends` and `env_file` */
     MU_VEC(struct cmp_service_sources) services; /* the selected ones */
 };

@@ -1,11 +1,13 @@
 /* See references.h. */
 #include "cli/compose/reading/references.h"
 
+#include "cli/compose/reading/provenance.h"
+
 static bool is_stored_variable(const struct cmp_run *r, const char *name)
 {
     return r->stored != NULL && strlen(name) <= PLUG_VARIABLE_NAME_MAX &&
            name[strspn(name, PLUG_VARIABLE_LETTERS)] == '\0' &&
-           r->stored->has(r->stored->arg, name);
+           r->stored->get(r->stored->arg, PLUG_STORED_VARIABLES, name) != NULL;
 }
 
 const char *cmp_reference_to(struct cmp_run *r, const char *name)
@@ -48,8 +50,26 @@ const struct cmp_node *cmp_reference_below(struct cmp_run *r,
 /* ---- where a reference may be ---- */
 
 static void
+note_client_variables(struct cmp_run *r, const struct cmp_node *n, const char *setting)
+{
+    struct cmp_node all = {0};
+    cmp_inherit_uses(r, &all, n);
+    for (const struct cmp_use *use = all.uses; use != NULL; use = use->next) {
+        if (use->kind != CMP_USES_FILE &&
+            json_object_get(r->client_variables, use->name) == NULL) {
+            (void)json_object_set_new(r->client_variables, use->name,
+                                      json_string(setting));
+        }
+    }
+}
+
+static void
 refuse_references(struct cmp_run *r, const struct cmp_node *n, const char *setting)
 {
+    if (r->client_variables != NULL) {
+        note_client_variables(r, n, setting);
+        return;
+    }
     struct plug_reference ref;
     const struct cmp_node *at = cmp_reference_below(r, n, &ref);
     if (at != NULL) {
@@ -74,7 +94,7 @@ static void check_environment_names(struct cmp_run *r, const struct cmp_node *en
     struct plug_reference ref;
     CMP_EACH(pair, environment)
     {
-        if (cmp_reference_find(r, pair->key, &ref)) {
+        if (r->client_variables == NULL && cmp_reference_find(r, pair->key, &ref)) {
             cmp_error(r, pair,
                       "The stored variable %s cannot be part of the name of an "
                       "environment variable.",
@@ -120,6 +140,7 @@ static void check_secret_references(struct cmp_run *r, const struct cmp_node *se
     {
         struct cmp_node written = *setting;
         written.value = NULL;
+        written.uses = setting->value != NULL ? NULL : setting->uses;
         if (!is_without_effect(setting)) {
             refuse_references(r, &written,
                               mu_arena_printf(&r->arena, "secrets.*.%s", setting->key));
@@ -129,7 +150,7 @@ static void check_secret_references(struct cmp_run *r, const struct cmp_node *se
 
 void cmp_references_check(struct cmp_run *r, const struct cmp_node *document)
 {
-    if (r->stored == NULL || r->tolerates_gaps) {
+    if (r->client_variables == NULL && (r->stored == NULL || r->tolerates_gaps)) {
         return;
     }
     const struct cmp_node *services = cmp_get(document, "services"),

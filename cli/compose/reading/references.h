@@ -15,7 +15,8 @@ bool cmp_reference_find(struct cmp_run *r, const char *text, struct plug_referen
 const struct cmp_node *cmp_reference_below(struct cmp_run *r,
                                            const struct cmp_node *n,
                                            struct plug_reference *out);
-/* Refuse the references in settings whose values the client needs. */
+/* Refuse the references in settings whose values the client needs. With
+ * r->client_variables, only collect the variables of these settings. */
 void cmp_references_check(struct cmp_run *r, const struct cmp_node *document);
 
 #endif

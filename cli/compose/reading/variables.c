@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/utf8.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/compose/reading/provenance.h"
 #include "cli/compose/reading/references.h"
 #include "cli/documents/clean_text.h"
@@ -43,6 +44,16 @@ const char *cmp_variable(const struct cmp_scope *scope, const char *name)
     return n != NULL ? n->text : NULL;
 }
 
+void cmp_note_local(struct cmp_run *r, const char *name)
+{
+    if (r->local_variables == NULL) {
+        r->local_variables = cmp_new(r, CLI_NODE_MAP, NULL);
+    }
+    if (cmp_member(r->local_variables, name) == NULL) {
+        cmp_put_text(r, r->local_variables, name, "");
+    }
+}
+
 static void note_local_variable(struct cmp_run *r,
                                 const struct cmp_scope *scope,
                                 const struct cmp_node *variable,
@@ -63,12 +74,7 @@ static void note_local_variable(struct cmp_run *r,
         }
         return;
     }
-    if (r->local_variables == NULL) {
-        r->local_variables = cmp_new(r, CLI_NODE_MAP, NULL);
-    }
-    if (cmp_member(r->local_variables, variable->key) == NULL) {
-        cmp_put_text(r, r->local_variables, variable->key, "");
-    }
+    cmp_note_local(r, variable->key);
 }
 
 const char *cmp_use_variable(struct cmp_run *r,
@@ -79,6 +85,9 @@ const char *cmp_use_variable(struct cmp_run *r,
     const struct cmp_node *n = find_variable(scope, name);
     const struct cmp_use *before = user->uses;
     const char *value = n != NULL ? n->text : cmp_reference_to(r, name);
+    if (value == NULL && cmp_import_lists(cmp_import_get(r, ".env"), "empty", name)) {
+        value = "";
+    }
     cmp_note_use(r, user, value != NULL ? CMP_USES_VARIABLE : CMP_USES_UNSET, name);
     /* A value in .env may be made of other variables. */
     if (user->uses != before) {

@@ -21,6 +21,8 @@ const char *cmp_use_variable(struct cmp_run *r,
                              const struct cmp_scope *scope,
                              const char *name,
                              struct cmp_node *user);
+/* Add the name to r->local_variables. It is not copied. */
+void cmp_note_local(struct cmp_run *r, const char *name);
 /* Replace the variables in the scalar. */
 void cmp_interpolate(struct cmp_run *r,
                      const struct cmp_scope *scope,

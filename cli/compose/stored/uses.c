@@ -94,6 +94,15 @@ json_t *cmp_stored_parts(const struct cmp_apps *all, const char *text)
     return value;
 }
 
+const char *cmp_stored_whole(const json_t *value)
+{
+    const json_t *parts = json_object_get(value, "parts");
+    bool is_whole = json_array_size(parts) == 3 &&
+                    json_string_length(json_array_get(parts, 0)) == 0 &&
+                    json_string_length(json_array_get(parts, 2)) == 0;
+    return is_whole ? cli_text(json_array_get(parts, 1), "secret") : NULL;
+}
+
 static void write_stored_variables(struct cmp_apps *all,
                                    const struct cmp_app *a,
                                    json_t *task,

@@ -11,6 +11,8 @@ void cmp_stored_begin(struct cmp_apps *all, struct cmp_app *a);
 void cmp_stored_write(struct cmp_apps *all, struct cmp_app *a);
 /* The value of a secret as {"parts": ...}. NULL if `text` has no stored variable. */
 json_t *cmp_stored_parts(const struct cmp_apps *all, const char *text);
+/* The secret of the variable if that value is just one variable, or else NULL. */
+const char *cmp_stored_whole(const json_t *value);
 /* Warn of the stored variables that this machine overrides. */
 void cmp_stored_warn(const struct cmp_apps *all);
 

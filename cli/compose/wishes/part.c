@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/stored/uses.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 
@@ -89,17 +91,41 @@ static bool uses_secret(const struct cmp_app *a, const char *name)
     return uses;
 }
 
+/* A service that a run starts may get a secret that nothing deployed has. Only a release
+ * can join stored variables into a new secret. */
+static bool may_run_store(const struct cmp_apps *all,
+                          const char *name,
+                          const json_t *value,
+                          bool is_for_service)
+{
+    const struct cmp_stored_names *stored = all->r->stored;
+    const json_t *row =
+        stored != NULL ? stored->get(stored->arg, "/", name + strlen(all->group)) : NULL;
+    bool is_deployed = json_array_size(json_object_get(row, "apps")) > 0 ||
+                       json_array_size(json_object_get(row, "jobs")) > 0;
+    return !is_deployed &&
+           (is_for_service || (json_is_object(value) && cmp_stored_whole(value) == NULL));
+}
+
 static void cut_secrets(const struct cmp_apps *all)
 {
     const char *name;
     json_t *value;
     void *next;
+    all->out->run_secrets = json_object();
     json_object_foreach_safe (all->out->secrets, next, name, value) {
-        bool is_used = false;
-        for (size_t i = 0; i < all->count; i++) {
-            is_used |= !all->v[i].is_left_out && uses_secret(&all->v[i], name);
+        bool is_used = false, is_for_service = false;
+        for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+            bool uses = !a->is_left_out && uses_secret(a, name);
+            is_used |= uses;
+            is_for_service |= uses && a->original == NULL;
         }
-        if (!is_used) {
+        bool is_withheld = is_used && all->one_off != NULL &&
+                           !may_run_store(all, name, value, is_for_service);
+        if (is_withheld) {
+            (void)json_object_set(all->out->run_secrets, name, value);
+        }
+        if (!is_used || is_withheld) {
             (void)json_object_del(all->out->secrets, name);
         }
     }
@@ -117,29 +143,58 @@ static bool has_unreleased_files(const json_t *folder)
     return has;
 }
 
+/* Whether the deployed service or job has other files in this folder. */
+static bool
+has_other_files(const struct cmp_apps *all, const struct cmp_app *a, const json_t *folder)
+{
+    const char *label;
+    const json_t *hash, *labels = json_object_get(cmp_stored(all, a), "labels");
+    json_object_foreach (json_object_get(folder, "labels"), label, hash) {
+        const json_t *deployed = json_object_get(labels, label);
+        if (deployed != NULL && !json_equal(deployed, hash)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A folder has the files of its services' version (cli/apply/README.md). So the
- * leader would take back what comes for a job alone. */
+ * leader would take back what comes for a job alone. A run must not change the files of
+ * the services and jobs that it leaves alone. */
 static bool
 is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_released)
 {
     size_t i;
     const json_t *id;
-    bool has_job = false;
+    bool has_job = false, has_service = false, affects_others = false;
     json_array_foreach (json_object_get(folder, "services"), i, id) {
         const struct cmp_app *a = part_with_id(all, json_string_value(id));
-        if (a != NULL && !a->is_left_out && !a->is_job) {
-            return true;
+        if (a != NULL && a->is_left_out) {
+            affects_others |= all->one_off != NULL && has_other_files(all, a, folder);
+        } else if (a != NULL) {
+            has_job |= a->is_job;
+            has_service |= !a->is_job;
         }
-        has_job |= a != NULL && !a->is_left_out;
     }
-    if (has_job && !takes_released && has_unreleased_files(folder)) {
+    if (has_service && !affects_others) {
+        return true;
+    }
+    if (has_service) {
+        cmp_error(all->r, NULL,
+                  "%s has changed since the release of the services that mount it, and "
+                  "the run would start one of them. Release them first with 'muster "
+                  "compose up -d', or add --no-deps and --no-build.",
+                  cli_text(folder, "folder"));
+    } else if (has_job && !takes_released &&
+               (affects_others || has_unreleased_files(folder))) {
         cmp_error(all->r, NULL,
                   "%s has changed since the release of the services that mount it. "
                   "Release them first with 'muster compose up -d', or add --no-build to "
                   "use its released files and the released image.",
                   cli_text(folder, "folder"));
     }
-    return has_job && json_object_size(json_object_get(folder, "before")) == 0;
+    return has_job && !affects_others &&
+           json_object_size(json_object_get(folder, "before")) == 0;
 }
 
 /* A one-off run leaves a holder alone that has all it needs. */

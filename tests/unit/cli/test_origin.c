@@ -92,12 +92,33 @@ static void only_a_missing_source_is_a_gap(void **state)
     }
 }
 
+static void a_file_is_new_only_in_a_project_with_known_files(void **state)
+{
+    const struct {
+        struct mu_strings recorded;
+        bool has_same_root, is_new;
+    } rows[] = {
+        {{0}, true, false},
+        {ONE("compose.yaml"), true, true},
+        {ONE("override.yaml"), true, false},
+        {ONE("x/override.yaml"), true, true},
+        {ONE("x/override.yaml"), false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        assert_int_equal(cli_origin_is_new_file(&rows[i].recorded, "override.yaml",
+                                                rows[i].has_same_root),
+                         rows[i].is_new);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_spellings_of_a_remote_give_one_name_without_credentials),
         cmocka_unit_test(the_name_of_a_file_lacks_the_path_of_the_checkout),
         cmocka_unit_test(only_a_missing_source_is_a_gap),
+        cmocka_unit_test(a_file_is_new_only_in_a_project_with_known_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,82 @@
+/* See imports.h. */
+#include "cli/compose/reading/imports.h"
+
+#include "base/alloc.h"
+#include "base/hash.h"
+#include "cli/apply/origin_rules.h"
+#include "cli/compose/reading/references.h"
+#include "kit/texts.h"
+
+const char *cmp_import_path(struct cmp_run *r, const char *folder, const char *path)
+{
+    mu_auto_free char *name =
+        cli_origin_file_name(cmp_absolute(r, folder), cmp_absolute(r, path));
+    return mu_arena_strdup(&r->arena, name);
+}
+
+/* A path may have characters that the name of a secret cannot have. */
+const char *cmp_import_key(struct cmp_run *r, const char *import_path)
+{
+    return mu_arena_printf(&r->arena, "%08x",
+                           mu_crc32c(0, import_path, strlen(import_path)));
+}
+
+const json_t *cmp_import_get(struct cmp_run *r, const char *import_path)
+{
+    if (r->stored == NULL) {
+        return NULL;
+    }
+    const json_t *row = r->stored->get(r->stored->arg, PLUG_IMPORTED_FILES,
+                                       cmp_import_key(r, import_path));
+    const json_t *record = json_object_get(row, "env_file");
+    /* The services would lose their variables in silence. */
+    if (row != NULL && record == NULL && !r->tolerates_gaps) {
+        cmp_error(r, NULL,
+                  "The leader cannot tell which variables were imported from '%s'. It "
+                  "needs version 0.6.0 and the key of the secrets. See 'muster secret "
+                  "list'.",
+                  import_path);
+    }
+    return record;
+}
+
+bool cmp_import_lists(const json_t *record, const char *list, const char *name)
+{
+    size_t i;
+    const json_t *listed;
+    json_array_foreach (json_object_get(record, list), i, listed) {
+        if (plug_same_text(json_string_value(listed), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void put_imported_list(struct cmp_run *r,
+                              const json_t *names,
+                              bool is_stored,
+                              const char *path,
+                              struct cmp_node *map)
+{
+    const struct cmp_node file = {.place = {path, 1, 1}, .folder = ""};
+    for (size_t i = 0; i < json_array_size(names) && !cmp_is_full(r); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *text = is_stored && name != NULL ? cmp_reference_to(r, name) : "";
+        /* A removed variable is missing, as after the removal of its line. */
+        if (name == NULL || text == NULL) {
+            continue;
+        }
+        struct cmp_node *pair = cmp_new(r, CLI_NODE_SCALAR, &file);
+        pair->text = text;
+        cmp_put(map, mu_arena_strdup(&r->arena, name), pair);
+    }
+}
+
+void cmp_import_put(struct cmp_run *r,
+                    const json_t *record,
+                    const char *path,
+                    struct cmp_node *map)
+{
+    put_imported_list(r, json_object_get(record, "stored"), true, path, map);
+    put_imported_list(r, json_object_get(record, "empty"), false, path, map);
+}

@@ -1,0 +1,24 @@
+/* Lets the variables that were imported from a file take the place of that file. The
+ * cluster has a record of each such file, with the names of its variables.
+ * ../stored/README.md has the design. */
+#ifndef MU_CLI_COMPOSE_IMPORTS_H
+#define MU_CLI_COMPOSE_IMPORTS_H
+
+#include "cli/compose/tree.h"
+
+/* The name of a file in a record: its path from the project's directory. */
+const char *cmp_import_path(struct cmp_run *r, const char *folder, const char *path);
+/* The key of that file's record in PLUG_IMPORTED_FILES. */
+const char *cmp_import_key(struct cmp_run *r, const char *import_path);
+/* Lend the record, as `env_file` in GET /muster/secrets. NULL: the file is not imported.
+ */
+const json_t *cmp_import_get(struct cmp_run *r, const char *import_path);
+bool cmp_import_lists(const json_t *record, const char *list, const char *name);
+/* Put the stored and the empty variables of the record into the map, as if the file at
+ * `path` had them. */
+void cmp_import_put(struct cmp_run *r,
+                    const json_t *record,
+                    const char *path,
+                    struct cmp_node *map);
+
+#endif

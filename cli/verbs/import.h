@@ -1,0 +1,22 @@
+/* `muster compose variables import`, and the records that tell which variables came from
+ * which file (cli/compose/reading/imports.h). `secrets` is from verb_stored_list(). */
+#ifndef MU_CLI_VERBS_IMPORT_H
+#define MU_CLI_VERBS_IMPORT_H
+
+#include "cli/verbs/project.h"
+
+/* Without names, import all variables that can be stored. */
+int verb_import(struct verb *v, const char *path, const char *const *names, size_t count);
+/* Return a new list of the files from which this variable's value was imported. */
+json_t *verb_import_paths(struct verb *v, const json_t *secrets, const char *name);
+/* Whether a record has the name, also as that of an empty or skipped variable. */
+bool verb_import_has_name(struct verb *v, const json_t *secrets, const char *name);
+/* Name the files that have the variable, but do not pass on its stored value. */
+void verb_import_note_unused(struct verb *v, const json_t *secrets, const char *name);
+/* Take the names out of the records. A record without stored variables is deleted. */
+int verb_import_forget(struct verb *v,
+                       const json_t *secrets,
+                       const char *const *names,
+                       size_t count);
+
+#endif
