@@ -1014,6 +1014,18 @@ export interface Secret {
   apps: string[]; // Apps that use the secret.
   jobs: string[]; // Jobs that use the secret.
   outdated: string[]; // Apps that still use an older value.
+  kind?: "secret" | "variable" | "variable_copy" | "env_file" | "run_copy"; // `variable` is a project's stored variable. Muster keeps the last three kinds for itself: a variable's deployed value, the record of an imported file, and a value for one `compose run`.
+  variable?: {
+    project: string; // ID of the project.
+    name: string; // Name of the variable.
+    users: string[]; // Deployed apps and jobs that refer to the variable. App IDs begin with a slash.
+  }; // Only for the kind `variable`.
+  env_file?: {
+    path: string; // The imported file, relative to the project's directory.
+    stored: string[]; // Its variables that were stored.
+    empty: string[]; // Its variables with an empty value.
+    local: string[]; // Its variables that cannot be stored.
+  }; // Only for the kind `env_file`. Absent if the leader cannot decrypt the record.
 }
 
 export interface SecretList {
@@ -1699,6 +1711,7 @@ export interface ProjectPage {
   }[]; // The project's volumes.
   secrets: {
     name: string; // Secret name.
+    kind?: string; // As in the list of secrets.
     applied: boolean; // Whether a deploy from a file set the secret.
   }[]; // The project's secrets.
   images: string[]; // The project's stored images.
