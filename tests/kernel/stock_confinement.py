@@ -20,7 +20,7 @@ from runtime_parity import check_equal, rows_of, with_answers
 APPARMOR = [
     ("profile", "sed 's/docker-default/muster-default/' /proc/self/attr/current", "muster-default (enforce)"),
     ("mount", "can 'mount -t tmpfs x /tmp'", "no"),
-    ("uncovered", "umount /proc/sys /proc/sysrq-trigger; for f in sysrq-trigger sys/kernel/hostname sys/vm/swappiness sys/net/core/somaxconn sys/kernel/shmmax; "
+    ("uncovered", "umount /proc/sys /proc/sysrq-trigger 2>/dev/null; for f in sysrq-trigger sys/kernel/hostname sys/vm/swappiness sys/net/core/somaxconn sys/kernel/shmmax; "
                   "do can \": >>/proc/$f\"; done", "no no no no yes"),
 ]
 TASKS = {"plain": (parameters("pids-limit 50", "cpus 0.5", "init true"), PROCESS + CONFINEMENT + FILES), "admin": (parameters("cap-add SYS_ADMIN"), APPARMOR)}
