@@ -206,9 +206,12 @@ static json_t *describe_origin(const struct origin_checkout *c,
     for (size_t i = 0; i < service->env_files.count; i++) {
         const struct cmp_env_file_source *file = &service->env_files.v[i];
         mu_auto_free char *name = name_in_checkout(c, file->path);
-        /* A tracked file is the same on all machines, so a missing line is an edit. */
-        for (size_t k = 0; k < file->names.count && !is_tracked_in(c, file->path); k++) {
-            mu_auto_free char *variable = mu_xasprintf("%s:%s", name, file->names.v[k]);
+        /* A tracked file is the same on all machines, so a missing line is an edit.
+         * Its imported variables have no lines. */
+        const struct mu_strings *names =
+            is_tracked_in(c, file->path) ? &file->imported : &file->names;
+        for (size_t k = 0; k < names->count; k++) {
+            mu_auto_free char *variable = mu_xasprintf("%s:%s", name, names->v[k]);
             add_origin_name(variables, variable);
         }
     }

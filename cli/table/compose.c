@@ -130,6 +130,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_CAP_ADD,
                             VERB_CAP_DROP,
                             VERB_FORCE,
+                            CLI_YES,
                             CLI_LABEL,
                             CLI_RELEASE_GUARDS),
      VERB},

@@ -292,15 +292,18 @@ static int check_same_value(struct importing *m, const char *name, const char *o
 static int check_other_files(struct importing *m, const json_t *secrets)
 {
     int status = CLI_DONE;
-    if (m->import_path == NULL || json_object_get(m->env_files, m->import_path) == NULL) {
+    if (m->import_path == NULL) {
         return status;
     }
+    bool is_env_file = json_object_get(m->env_files, m->import_path) != NULL;
     CMP_EACH(value, m->chosen)
     {
         json_auto_t *paths = verb_import_paths(m->v, secrets, value->key);
         for (size_t i = 0; i < json_array_size(paths) && status == CLI_DONE; i++) {
             const char *other = json_string_value(json_array_get(paths, i));
-            if (strcmp(other, m->import_path) != 0) {
+            if (strcmp(other, m->import_path) != 0 &&
+                (is_env_file || !m->has_project ||
+                 json_object_get(m->env_files, other) != NULL)) {
                 status = check_same_value(m, value->key, other);
             }
         }
@@ -358,7 +361,9 @@ static int record_import(struct importing *m)
     }
     status = store_record(v, verb_stored_name(v, PLUG_IMPORTED_FILES, key), record);
     if (status == CLI_DONE) {
-        cli_say(v->s, "Remove the stored variables from %s, because its values win.%s",
+        cli_say(v->s,
+                "Remove the stored variables from %s, because its values win.%s Keep a "
+                "copy, because no command prints them.",
                 m->path,
                 json_array_size(json_object_get(record, "local")) > 0
                     ? " Keep the others that have a value."

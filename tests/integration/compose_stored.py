@@ -148,6 +148,20 @@ def imported_variables_take_the_place_of_their_file():
     check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
 
 
+def an_imported_variable_is_not_lost_in_silence():
+    laptop = Checkout("tracked", "shop/tracked", {"db": service(env_file="db.env")})
+    for name, value in ("db.env", MARK), (".env", "other"):
+        (laptop.dir / name).write_text(f"PW={value}\n")
+    laptop("variables", "import", "db.env")
+    check("another value in db.env" in laptop("variables", "import", ".env", status=1), "a file that no service names does not overwrite it")
+    (laptop.dir / ".env").unlink()
+    (laptop.dir / "db.env").write_text("LEVEL=info\n")
+    call("sh", "-ec", f"cd {laptop.dir}; git init -q; git add db.env")
+    laptop("up", "--wait")
+    laptop("variables", "rm", "PW")
+    check("db.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
+
+
 def a_laptop_changes_production_only_on_purpose():
     ci = Checkout("accident", "shop/accident", {"web": service(environment={"A": "${V}"}, secrets=["key"])}, secrets={"key": {"file": "key"}})
     (ci.dir / "key").write_text("production")
@@ -349,7 +363,7 @@ if __name__ == "__main__":
                 TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
-                             imported_variables_take_the_place_of_their_file, a_laptop_changes_production_only_on_purpose,
+                             imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,

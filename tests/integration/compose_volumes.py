@@ -15,6 +15,11 @@ from cluster import check
 MUSTER = os.path.abspath(cluster.MUSTER)
 
 
+def without_description(app):
+    """A new description restarts nothing, so the leader reports no update for it."""
+    return {key: value for key, value in app.items() if key != "compose"}
+
+
 class Master(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
@@ -36,9 +41,10 @@ class Master(http.server.BaseHTTPRequestHandler):
             return self.reply(b"{}", 501)
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
-        elif path == "/muster/jobs":
+        elif path == "/muster/jobs" and self.command == "POST":
             p.jobs = body["jobs"]
-        changes = [{"id": app["id"], "action": "update", "replaces": [{"id": "t", "host": "one"}]} for name, app in p.sent.items() if app != p.apps.get(name)]
+        changes = [{"id": app["id"], "action": "update", "replaces": [{"id": "t", "host": "one"}]} for name, app in p.sent.items()
+                   if without_description(app) != without_description(p.apps.get(name, {}))]
         stored = [{"instances": 1, **app, "tasks": [{"id": f"{name}.1", "host": p.hosts.get(name, "one")}] * app.get("instances", 0)} for name, app in p.apps.items()]
         answer = {"/v2/groups/shop": {"apps": stored}, "/muster/volumes": {"volumes": p.rows}, "/muster/network": {"is_ready": True},
                   "/muster/image-facts": {"volumes": ["/var/db"] if body.get("image", "").startswith("db") else []},
@@ -103,9 +109,11 @@ class Project:
 
 
 @contextlib.contextmanager
-def project():
+def project(version=None):
+    """Only for a master with a `version` before 0.6.0 does the CLI judge data itself."""
     with tempfile.TemporaryDirectory() as scratch, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Master) as server:
         p = server.project = Project(pathlib.Path(scratch, "shop"), server.server_port)
+        p.answers["/muster/status"] = {"masters": [{"hostname": "one", "version": version}] if version else []}
         p.put("../bin/docker", '#!/bin/sh\n[ "$1" = volume ] && echo shop_w\n')
         (p.folder / "../bin/docker").chmod(0o755)
         for program in "git", "timeout":
@@ -122,7 +130,7 @@ def wish(volumes, mounts, **more):
 
 
 def volumes_without_a_name_are_persistent():
-    with project() as p:
+    with project("0.5.0") as p:
         said = p.release(a=["/x", "/y/"], db={"image": "db"}, many={"image": "db", "scale": 2}, ram={"image": "db", "tmpfs": ["/var/db:size=1m"]},
                          free=wish([], {"/var/db": "temporary"}, image="db"), each={"image": "db", "deploy": {"mode": "global"}}, bare=["v:/v:nocopy"])
         check(p.homes() == {"a", "db", "many", "bare"} and "Each instance then stays" in said, "the services with volumes", p.homes(), said)
@@ -135,7 +143,7 @@ def volumes_without_a_name_are_persistent():
 
 
 def shared_volumes_stay_where_they_are():
-    with project() as p:
+    with project("0.5.0") as p:
         p.release(a=["v:/v"], b={"volumes": ["w:/w"], "deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}, c=["w:/w:ro"])
         check([p.place("a", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "only a shared volume gets a holder")
         check(p.apps["volumes"]["constraints"] == [["disk", "LIKE", "ssd"]], "the holder has the constraints")
@@ -161,7 +169,7 @@ def shared_volumes_stay_where_they_are():
 
 def a_mount_moves_only_from_a_stopped_service():
     for mount in "v:/v", "./data:/v", "/srv/data:/v":
-        with project() as p:
+        with project("0.5.0") as p:
             p.release(a=[mount], b=[])
             for file in dict(a=[], b=[mount]), dict(a=[], new=[mount]), dict(b=[mount]):
                 p.refuses("Stop the old user first: muster app scale shop/a 0", "apply", **file)
@@ -182,7 +190,7 @@ def volumes_from_and_jobs_share():
 
 
 def absolute_paths_keep_their_host():
-    with project() as p:
+    with project("0.5.0") as p:
         p.release(a=["/srv/a:/a"], b=["/srv/b:/b"], c=["/srv/b/in:/b:ro"], reads=["/srv/r:/r:ro", "/run/docker.sock:/s", "/etc/localtime:/t"],
                   free=wish(["/nfs:/n"], {"/n": "anywhere"}), each={"volumes": ["/srv/e:/e"], "deploy": {"mode": "global"}})
         check(p.homes() == {"a", "volumes"} and {name for name, app in p.apps.items() if "borrows" in app} == {"b", "c"}, "the services that stay", p.apps)
@@ -232,7 +240,7 @@ def folders_keep_their_kind():
 
 
 def apply_stops_before_a_loss():
-    with project() as p:
+    with project("0.5.0") as p:
         p.release("diff --network=bridge", a=["/x"], db={"image": "db-slow"}, safe={"image": "db", "volumes": ["v:/var/db"]})
         for line in "apply", "apply --network=private":
             p.refuses("data of /shop/a in /x", line, a={"volumes": ["/x"], "image": "new"})

@@ -59,7 +59,7 @@ class Project:
         return {app["id"]: (app["version"], [task["id"] for task in app["tasks"]]) for app in apps}
 
     def refuses(self, words, ways, flag=r"allow[-=](data-loss|shared-data)"):
-        code = CODES[next(start for start in CODES if words.startswith(start))]
+        code = next((code for start, code in CODES.items() if words.startswith(start)), None)
         before = self.state()
         for way, body in ways:
             works, said = self.attempt(way, body)

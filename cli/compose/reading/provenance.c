@@ -6,6 +6,7 @@
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/apps.h"
+#include "cli/compose/reading/references.h"
 #include "cli/fields.h"
 #include "kit/texts.h"
 
@@ -146,8 +147,14 @@ static void collect_env_files(struct cmp_run *r,
         struct cmp_env_file_source file = {.path = mu_xstrdup(cmp_absolute(r, path))};
         CMP_EACH(pair, cmp_get(service, "environment"))
         {
-            if (plug_same_text(pair->place.file, path)) {
-                add_source_name(&file.names, pair->key);
+            struct plug_reference ref;
+            if (!plug_same_text(pair->place.file, path)) {
+                continue;
+            }
+            add_source_name(&file.names, pair->key);
+            if (cmp_reference_find(r, pair->text, &ref) &&
+                strcmp(ref.name, pair->key) == 0) {
+                add_source_name(&file.imported, pair->key);
             }
         }
         MU_VEC_PUSH(&out->env_files, file);
@@ -231,6 +238,7 @@ void cmp_provenance_release(struct cmp_provenance *p)
         for (size_t k = 0; k < service->env_files.count; k++) {
             free(service->env_files.v[k].path);
             mu_strings_release(&service->env_files.v[k].names);
+            mu_strings_release(&service->env_files.v[k].imported);
         }
         MU_VEC_RELEASE(&service->env_files);
         mu_strings_release(&service->files);

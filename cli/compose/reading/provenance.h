@@ -42,6 +42,7 @@ void cmp_inherit_uses(struct cmp_run *r, struct cmp_node *n, const struct cmp_no
 struct cmp_env_file_source {
     char *path; /* an optional file may be missing */
     struct mu_strings names;
+    struct mu_strings imported; /* those of `names` whose values the cluster stores */
 };
 
 struct cmp_service_sources {

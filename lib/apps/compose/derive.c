@@ -277,6 +277,12 @@ struct mu_compose *plug_compose_admit(const struct mu_app *app,
     return mu_compose_create(); /* so that nobody derives a service from the label */
 }
 
+bool plug_compose_is_certain(const struct mu_app *app)
+{
+    return plug_is_of_compose(app) &&
+           ((app->compose != NULL && !app->compose->is_derived) || looks_translated(app));
+}
+
 bool plug_compose_is_news(const struct mu_app *app, const struct mu_app *stored)
 {
     return app->compose != NULL && !app->compose->is_derived &&

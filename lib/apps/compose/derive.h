@@ -21,6 +21,10 @@ struct mu_compose *plug_compose_derive(const struct mu_app *app,
 struct mu_compose *plug_compose_admit(const struct mu_app *app,
                                       const struct mu_app *earlier);
 
+/* Does `app` come from a Compose file for certain? An app that was stored before 0.6.0
+ * with the documented label alone keeps the guards of a service, but may be handmade. */
+bool plug_compose_is_certain(const struct mu_app *app);
+
 /* Must `app` be stored for its description alone? A derived one can be made again. */
 bool plug_compose_is_news(const struct mu_app *app, const struct mu_app *stored);
 

@@ -5,6 +5,7 @@
 #include "apps/app_secrets.h"
 #include "apps/applying/manual.h"
 #include "apps/applying/owners.h"
+#include "apps/compose/derive.h"
 #include "apps/compose_service.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
@@ -17,7 +18,7 @@ static bool is_orphan(const struct mrt_plan *p, const struct mu_app *app)
     mu_auto_free char *project =
         plug_copy(app->id, (size_t)(strrchr(app->id, '/') - app->id));
     return app->pod == NULL && plug_is_compose_service(app) &&
-           plug_texts_have(&p->named_groups, project) &&
+           plug_compose_is_certain(app) && plug_texts_have(&p->named_groups, project) &&
            !plug_texts_have(&p->batch.kept, app->id);
 }
 
