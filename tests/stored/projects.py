@@ -89,6 +89,9 @@ class Site:
             fetch = [*prepare_host(), "sh", "-c", f"curl -sm2 --noproxy '*' {FLOATING_IP}:8600/{name} || true"]
             wait(lambda: call(*fetch) == text, f"a visitor of the floating IP gets '{text}'", every=0.3)
 
+    def tasks(self):
+        return sorted(task["id"] for task in self.get("/v2/tasks")["tasks"])
+
     def read(self):
         """The responses that depend on stored data alone."""
         return {"releases": {name: self.get(f"/muster/projects/{name}?releases=true")["releases"] for name in PROJECTS},
@@ -135,8 +138,12 @@ def open_part(part):
         s.start("agent")
         s.wait_served(page="second", notes="edited")
         s.write(page="second", notes="sent")
+        tasks = s.tasks()
+        s.apply("shop")  # It stores the descriptions of the services.
+        described = s.read()
+        check(s.tasks() == tasks and described["releases"] == answers["releases"], "the same files restart nothing, and are no release", described)
         s.apply("shop")
-        check(s.read()["apps"] == answers["apps"], "the same files change nothing")
+        check(s.read() == described, "and then change nothing")
         s.write(notes="conflicting")
         check("notes" in s.apply("shop", code=5), "the agent knows which file the service has changed")
         s.run("app", "rollback", "shop")
