@@ -141,7 +141,8 @@ def open_part(part):
         tasks = s.tasks()
         s.apply("shop")  # It stores the descriptions of the services.
         described = s.read()
-        check(s.tasks() == tasks and described["releases"] == answers["releases"], "the same files restart nothing, and are no release", described)
+        wrong = list(differences(answers["releases"], described["releases"]))
+        check(s.tasks() == tasks and not wrong, "the same files restart nothing, and are no release", *wrong[:20])
         s.apply("shop")
         check(s.read() == described, "and then change nothing")
         s.write(notes="conflicting")
