@@ -19,7 +19,7 @@
 
 /* ---- records ---- */
 
-static const char *const record_lists[] = {"stored", "empty", "local"};
+static const char *const record_lists[] = {"stored", "empty", "local", "omitted"};
 
 static bool is_in_record(const json_t *record, const char *name)
 {
@@ -312,16 +312,18 @@ static int check_other_files(struct importing *m, const json_t *secrets)
 }
 
 /* The names of earlier imports stay, because the user has removed their lines. */
-static json_t *extend_record(const struct importing *m, const json_t *old)
+static json_t *extend_record(struct importing *m, const json_t *old)
 {
     json_t *record = old != NULL ? json_deep_copy(old)
-                                 : json_pack("{sss[]s[]s[]}", "path", m->import_path,
-                                             "stored", "empty", "local");
+                                 : json_pack("{sss[]s[]s[]s[]}", "path", m->import_path,
+                                             "stored", "empty", "local", "omitted");
     CMP_EACH(value, m->all)
     {
         const char *list = value->text[0] == '\0' ? "empty" : "local";
         if (cmp_member(m->chosen, value->key) != NULL) {
             list = "stored";
+        } else if (reason_to_skip(m, value) == NULL) {
+            list = "omitted";
         }
         if (!cmp_import_lists(record, "stored", value->key) &&
             !cmp_import_lists(record, list, value->key)) {
@@ -365,7 +367,8 @@ static int record_import(struct importing *m)
                 "Remove the stored variables from %s, because its values win.%s Keep a "
                 "copy, because no command prints them.",
                 m->path,
-                json_array_size(json_object_get(record, "local")) > 0
+                json_array_size(json_object_get(record, "local")) > 0 ||
+                        json_array_size(json_object_get(record, "omitted")) > 0
                     ? " Keep the others that have a value."
                     : "");
     }

@@ -132,6 +132,8 @@ def imported_variables_take_the_place_of_their_file():
     laptop("variables", "import", "db.env", status=1)
     laptop("variables", "import", "db.env", "OWN")
     laptop("variables", "set", "KEY", given=MARK)
+    check("PW was not imported" in ci("up", "--wait", IMAGE="busybox", status=1), "a file that was imported in part is still needed")
+    (ci.dir / "db.env").write_text("")
     ci("up", "--wait", IMAGE="busybox")
     ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no}"
     seen = inside("shop/files/web", ask), inside("shop/files/db", ask)

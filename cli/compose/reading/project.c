@@ -616,6 +616,23 @@ static void take_unimported(struct file_set *f,
     }
 }
 
+/* The user has chosen to keep these in the file, so the file is still needed. */
+static void require_omitted(struct cmp_run *r,
+                            const struct cmp_node *file,
+                            const char *path,
+                            const json_t *record)
+{
+    const char *name =
+        json_string_value(json_array_get(json_object_get(record, "omitted"), 0));
+    if (name != NULL && !cmp_is(file, "required", "false") &&
+        !is_tolerated_gap(r, path)) {
+        cmp_error(r, file,
+                  "'%s' is missing, and its variable %s was not imported. Add the file, "
+                  "or import all of it.",
+                  path, name);
+    }
+}
+
 /* The file's own lines win over the variables that were imported from it. */
 static void read_imported_file(struct file_set *f,
                                const struct cmp_scope *scope,
@@ -630,6 +647,7 @@ static void read_imported_file(struct file_set *f,
         cmp_env_file_read(r, scope, file, path, cmp_is(file, "format", "raw"));
     } else {
         take_unimported(f, file, path, record, scope->map);
+        require_omitted(r, file, path, record);
     }
     CMP_EACH(pair, scope->map)
     {

@@ -6,7 +6,6 @@
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/apps.h"
-#include "cli/compose/reading/references.h"
 #include "cli/fields.h"
 #include "kit/texts.h"
 
@@ -152,7 +151,7 @@ static void collect_env_files(struct cmp_run *r,
                 continue;
             }
             add_source_name(&file.names, pair->key);
-            if (cmp_reference_find(r, pair->text, &ref) &&
+            if (plug_reference_find(pair->text, &ref) &&
                 strcmp(ref.name, pair->key) == 0) {
                 add_source_name(&file.imported, pair->key);
             }

@@ -130,6 +130,7 @@ static void write_imported_file(const struct sec_variables *v,
     write_imported_names(w, record, "stored");
     write_imported_names(w, record, "empty");
     write_imported_names(w, record, "local");
+    write_imported_names(w, record, "omitted");
     mu_jw_object_end(w);
 }
 

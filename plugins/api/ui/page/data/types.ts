@@ -1025,6 +1025,7 @@ export interface Secret {
     stored: string[]; // Its variables that were stored.
     empty: string[]; // Its variables with an empty value.
     local: string[]; // Its variables that cannot be stored.
+    omitted: string[]; // Its variables that an import of named variables left out.
   }; // Only for the kind `env_file`. Absent if the leader cannot decrypt the record.
 }
 
