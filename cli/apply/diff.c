@@ -2,6 +2,7 @@
 #include "cli/apply/diff.h"
 
 #include "cli/apply/counted_ports.h"
+#include "cli/apply/diff_text.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
 #include "cli/apply/origin.h"
@@ -24,7 +25,10 @@ static bool differs_from_files(const struct cli_applying *a)
     size_t i;
     json_t *app;
     json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
-        if (json_is_true(json_object_get(app, "onlyDefaults")) &&
+        /* A record must not hide that the app's last deployment has not ended. */
+        bool is_unfinished =
+            cli_diff_only_records(app) && json_object_get(app, "deployment") != NULL;
+        if (json_is_true(json_object_get(app, "onlyDefaults")) && !is_unfinished &&
             !json_is_true(json_object_get(app, "runsJobs"))) {
             has_defaults = true;
         } else if (!cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted")) {

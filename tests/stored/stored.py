@@ -201,7 +201,7 @@ def a_task_gets_the_stored_value_that_its_app_pins(stored):
         h.master("master", 0, f"--secrets_key={h.dir}/key")
         h.wait_up()
         listed = json.loads((h.stored / "secrets.json").read_text())
-        listed["secrets"] = [{"jobs": [], **secret} for secret in listed["secrets"]]
+        listed["secrets"] = [{"jobs": [], "kind": "secret", **secret} for secret in listed["secrets"]]
         wait(lambda: request(api, "GET", "/muster/secrets")[0] != 503, "the leader has loaded the jobs, which may use secrets")
         check(get(api, "/muster/secrets") == listed, "the secrets are listed as before", get(api, "/muster/secrets"))
         check(not request(api, "PUT", "/muster/secrets/vault/db?dryRun=true", b"newer")[2]["changed"], "the newest value opens")
@@ -325,7 +325,7 @@ def a_team_finds_everything_and_restores_its_backup(part):
         changes = [(app["id"], change["member"], len(app["corrections"])) for app in plan["apps"] for change in app.get("changes", [])]
         check(changes == [("/shop/web", "directPeers", 1)], "the same Compose file brings one correction, which diff names", changes)
         team.muster(admin, "apply", "-f", part / "compose.yaml", "--force", "--detach")  # no host is a gateway
-        versions = {a["id"]: a["versionInfo"]["lastConfigChangeAt"] if a["id"] == "/shop/web" else a["version"] for a in get(8080, "/v2/apps")["apps"]}
+        versions = {a["id"]: a["versionInfo"]["lastConfigChangeAt"] if a["id"].startswith("/shop/") else a["version"] for a in get(8080, "/v2/apps")["apps"]}
         wrong = list(differences({name: app["version"] for name, app in answers["apps"].items()}, versions))
         check(not wrong, "the correction restarts nothing, and no other app changes", *wrong)
         check([file.read_text() for file in team.orders(h.dir)] == ["not saved\n"], "the volume has its data")
