@@ -76,7 +76,7 @@ void sec_variables_read(struct sec_variables *v)
     struct variable_survey s = {.v = v};
     /* The list itself makes the same query, and reports a failure. */
     (void)core->query(core, MU_Q_SECRETS, NULL, survey_variable_row, &s);
-    void *instance;
+    void *instance = NULL;
     const struct plug_project_calls *projects =
         s.groups.count > 0 ? plug_projects_find(v->keys->host, &instance) : NULL;
     for (size_t i = 0; projects != NULL && i < s.groups.count; i++) {
