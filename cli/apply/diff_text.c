@@ -126,6 +126,24 @@ static void print_obstacles(struct cli_session *s, const json_t *app)
     }
 }
 
+/* Return false if the row is about something else. */
+static bool print_orphan(struct cli_session *s, const json_t *app)
+{
+    const char *id = cli_text(app, "id");
+    if (cli_is(app, "action", "retire")) {
+        cli_say(s, "remove %s (its volumes stay)", id);
+        return true;
+    }
+    if (cli_is(app, "action", "unexpose")) {
+        cli_say(s,
+                "free the public ports and domains of %s, which is stopped and not in "
+                "the files",
+                id);
+        return true;
+    }
+    return false;
+}
+
 static void print_app_diff(struct cli_session *s, const json_t *app, bool is_brief)
 {
     MU_AUTO_BUF(names, DIFF_LINE_MAX);
@@ -136,18 +154,7 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
            restarts = json_array_size(tasks);
     bool is_new = cli_is(app, "action", "create"),
          stays = !is_new && !cli_is(app, "action", "delete");
-    if (cli_is(app, "action", "retire")) {
-        cli_say(s, "remove %s (its volumes stay)", id);
-        return;
-    }
-    if (cli_is(app, "action", "unexpose")) {
-        cli_say(s,
-                "free the public ports and domains of %s, which is stopped and not in "
-                "the files",
-                id);
-        return;
-    }
-    if (is_in_summary(s, app)) {
+    if (print_orphan(s, app) || is_in_summary(s, app)) {
         return;
     }
     /* One line at the end names what only runs again. */
