@@ -235,7 +235,10 @@ def pods_belong_to_a_project_and_its_neighbours_do_not():
         settle(c)
         for action in "down", "rollback":
             check("/shop/inner" in act(c, action, want=409)["message"], "the inner project is named")
-        c.accepted("PUT", "/v2/apps/shop/inner/db", {"labels": {}})
+        c.accepted("DELETE", "/v2/apps/shop/inner/db")  # A service stays one, so a plain app replaces it.
+        settle(c)
+        c.accepted("POST", "/v2/apps", app("/shop/inner/plain"))
+        settle(c)
         act(c, "down")
         act(c, "delete", want=409)
         act(c, "delete", force=True)
