@@ -124,6 +124,8 @@ def a_restarted_agent_knows_the_health_of_its_tasks():
         agent = c.processes[1]
         c.accepted("POST", "/v2/apps", app("web", once))
         wait(lambda: health(c, "web"), "the task is healthy", 60)
+        # The master can learn the result from an earlier update, before the agent has written it.
+        wait(lambda: b'"good":true' in (c.dir / "agent/meta/agent.journal").read_bytes(), "the agent's journal has the result", 60)
         agent.kill()
         agent.start()
 
