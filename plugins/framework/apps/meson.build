@@ -24,6 +24,7 @@ scheduler_sources = files(
     'machine/commands/propose.c',
     'machine/commands/put_apps.c',
     'machine/commands/release_commands.c',
+    'machine/commands/evidence_command.c',
     'machine/commands/replies.c',
     'machine/commands/resident_check.c',
     'machine/commands/restore_volumes.c',

@@ -85,6 +85,9 @@ enum mu_command_type {
      * is kept with the app's version. A running release is watched for at least hold_ms
      * more. A third id is a sentence that fails it. A fourth names the task to blame. */
     MU_CMD_RELEASE_JUDGE,
+    /* Since 0.13. ids[0]: a deployment. Its new instances need not open the ports that
+     * their predecessors had open. */
+    MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS,
     /* ids: a secret's name, and its sealed value, or "" for the newest value. Unless
      * create_only is set, one deployment brings all its users to that value. */
     MU_CMD_SECRET_SET = 50,
@@ -385,6 +388,12 @@ struct mu_app_row {
     /* Since 0.12, in the views of versions. */
     bool is_undo;        /* its deployment has undone another one */
     bool is_behind_data; /* a later image may have changed the data */
+    /* Since 0.13. The deployment of this version of a Compose service has ended without a
+     * failure, although the service was crashing, unhealthy or not listening. */
+    bool ended_unready;
+    /* Since 0.13. A port that the previous version had open, and that this one has not
+     * opened although it is ready. 0: none. */
+    uint16_t dropped_port;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
@@ -561,6 +570,13 @@ enum mu_release_phase { /* since 0.9 */
                         MU_PHASE_AWAITS_PROMOTION,
                         MU_PHASE_PAUSED /* it has failed, and waits for a person */
 };
+/* Since 0.13. What a later change meets in a running deployment. */
+enum mu_stall {
+    MU_STALL_NONE,
+    MU_STALL_UNREADY, /* a service is not ready. A change of it replaces the deployment */
+    MU_STALL_MIGRATION, /* the same, but its new image may be migrating data */
+    MU_STALL_JOB        /* a service waits for a one-off job, or is one */
+};
 struct mu_deployment_row {
     const char *id;
     int64_t version_ms;
@@ -583,6 +599,8 @@ struct mu_deployment_row {
     const char *author; /* the principal that has begun it; NULL: not known */
     bool serves;        /* since 0.11: the new instances have replaced the old ones */
     bool is_crashing;   /* since 0.11: it waits for instances that crash at their start */
+    uint32_t stall;     /* since 0.13: enum mu_stall */
+    const char *stalled_app; /* since 0.13; NULL with MU_STALL_NONE */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be

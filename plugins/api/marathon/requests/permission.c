@@ -411,6 +411,7 @@ static int check_objects(const struct plug_viewer *v,
     case MU_CMD_HOME_PLACE:
     case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such requests */
     case MU_CMD_DEPLOYMENT_PROMOTE:
+    case MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS:
     case MU_CMD_RELEASE_OUTPUT:
     case MU_CMD_RELEASE_JUDGE:
     case MU_CMD_ORPHANS_DELETE:

@@ -15,6 +15,7 @@
 #include "machine/apps/apps.h"
 #include "machine/commands/apply.h"
 #include "machine/commands/digest_command.h"
+#include "machine/commands/evidence_command.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/probation_commands.h"
 #include "machine/commands/proposal.h"
@@ -618,6 +619,7 @@ void commands_run(struct scheduler *s)
         case MU_CMD_TASKS_KILL:
         case MU_CMD_DEPLOYMENT_STOP:
         case MU_CMD_DEPLOYMENT_PROMOTE:
+        case MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS:
         case MU_CMD_RELEASE_OUTPUT:
         case MU_CMD_CALLBACK_ADD:
         case MU_CMD_CALLBACK_REMOVE:

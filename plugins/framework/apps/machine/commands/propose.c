@@ -593,6 +593,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         secrets_propose_delete(s, p, o);
         break;
     case MU_CMD_DEPLOYMENT_PROMOTE:
+    case MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS:
     case MU_CMD_RELEASE_OUTPUT:
     case MU_CMD_RELEASE_JUDGE:
     case MU_CMD_QUEUE_RESET:

@@ -1,7 +1,6 @@
 /* See release_commands.h. */
 #include "machine/commands/release_commands.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "apps/app_borrows.h"
@@ -33,7 +32,6 @@
 /* The types of commands that no user can give. */
 #define CMD_RELEASE_PAUSE 1000u
 #define CMD_RELEASE_JOBS_DONE 1001u
-#define RELEASE_OUTPUT_MAX 8192u
 /* An instance that is being launched at a failure gets time to start, and then to exit.
  */
 #define UNDECIDED_MAX_MS ((uint64_t)2 * MIGRATION_QUICK_EXIT_MS)
@@ -390,94 +388,6 @@ propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *e
         }
     }
     return mu_fail(err, MU_E_NOT_FOUND, "No release has failed because of this task.");
-}
-
-/* Most of its requests may have failed although they were too few for a verdict. A single
- * failure says nothing, and neither does an outage that also hit the old instances. */
-static bool has_answered_badly(const struct mu_evidence *e)
-{
-    return e->verdict == MU_VERDICT_WORSE ||
-           (e->verdict == MU_VERDICT_TOO_LITTLE && e->new_bad > 1 &&
-            e->new_bad > e->new_requests / 2 && e->old_bad <= e->old_requests / 2);
-}
-
-/* A person who goes back has a reason to leave the newer version, even if that answers
- * better. A restart, or a second try of a version that was worse, is no such return. */
-static bool returns_to_good_version(const struct sched_app *a)
-{
-    const struct mu_app *back = release_of(a)->back;
-    for (size_t i = a->versions.count - 1; back != NULL && i-- > 0;) {
-        if (a->versions.v[i]->instances > 0 && app_same_task(a->versions.v[i], a->def)) {
-            return known_good(a, i) &&
-                   !has_answered_badly(&a->releases.v[i].evidence.v) &&
-                   !app_same_task(back, a->def);
-        }
-    }
-    return false;
-}
-
-static int fail_by_evidence(struct scheduler *s,
-                            struct sched_app *a,
-                            const struct mu_strings *ids,
-                            struct mu_error *err)
-{
-    if (a->deployment == NULL || strcmp(a->deployment->id.s, ids->v[0]) != 0 ||
-        release_of(a) == NULL || returns_to_good_version(a)) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "%s has no release that can fail.", a->id);
-    }
-    struct mu_task_id id;
-    struct scheduler_container *container = NULL;
-    (void)snprintf(id.s, sizeof(id.s), "%s", ids->count > 3 ? ids->v[3] : "");
-    const struct sched_task *t = task_of_update(s, &id, &container);
-    if (!release_fail_with(s, a, t != NULL && t->app == a ? t : NULL,
-                           container != NULL ? id.s : NULL, ids->v[2])) {
-        return mu_fail(err, MU_E_CONFLICT, "The deployment is halted, or is ending.");
-    }
-    s->commands.has_verdicts = true;
-    return 0;
-}
-
-int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_error *err)
-{
-    const struct queued_command *c = p->command;
-    bool fails = c->ids.count > 2;
-    if (c->ids.count < 2 || c->ids.count > 4 ||
-        c->evidence.v.verdict > MU_VERDICT_WORSE ||
-        (fails && strlen(c->ids.v[2]) > RELEASE_OUTPUT_MAX)) {
-        return mu_fail(err, MU_E_INVALID,
-                       "Give a deployment, an app, a known verdict, and a reason of at "
-                       "most %u bytes.",
-                       RELEASE_OUTPUT_MAX);
-    }
-    struct sched_app *a = app_get(s, c->ids.v[1]);
-    size_t n = a != NULL && a->def != NULL ? a->releases.count : 0;
-    while (n > 0 && strcmp(a->releases.v[n - 1].made_by.s, c->ids.v[0]) != 0) {
-        n--;
-    }
-    if (n == 0) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "The deployment has made no version of this app.");
-    }
-    bool runs = a->deployment != NULL && strcmp(a->deployment->id.s, c->ids.v[0]) == 0;
-    if (runs && release_of(a) != NULL) {
-        a->deployment->states[a->change].watch.doubt_ms =
-            later_ms(s->now.mono_ms, c->hold_ms);
-        app_mark_dirty(s, a);
-    }
-    int rc = fails ? fail_by_evidence(s, a, &c->ids, err) : 0;
-    if (rc < 0 || !c->evidence.is_set) {
-        return rc;
-    }
-    /* Growing numbers are not worth a commit. A failure and its evidence are stored with
-     * the rollback or the pause, and never before. */
-    struct scheduler_evidence *kept = &a->releases.v[n - 1].evidence;
-    if (runs && (a->deployment->release.halt == HALT_FAILING ||
-                 kept->v.verdict == c->evidence.v.verdict)) {
-        *kept = c->evidence;
-    } else {
-        version_notes_again(p, a, n - 1)->evidence = c->evidence;
-    }
-    return 0;
 }
 
 bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)

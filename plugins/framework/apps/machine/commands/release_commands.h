@@ -16,8 +16,6 @@ void release_refused(struct scheduler *s, const struct proposal *p, const char *
 /* Fill p, if its command changes nothing but a release. Returns false for all other
  * commands. */
 bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o);
-/* Carry out MU_CMD_RELEASE_JUDGE. p gets the version, if the evidence must be stored. */
-int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_error *err);
 /* Decide which changes of p's new deployment are releases, and what they go back to. */
 void release_prepare(const struct scheduler *s, struct proposal *p);
 /* Would an automatic rollback give this app another definition? It deletes no app. */

@@ -5,6 +5,9 @@
 
 #include "machine/scheduler.h"
 
+/* The limit of a reason, and of an instance's last output. */
+#define RELEASE_OUTPUT_MAX 8192u
+
 /* Both functions accept NULL. */
 struct scheduler_release_failure *
 release_failure_copy(const struct scheduler_release_failure *f);
