@@ -132,6 +132,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_NEW_ORIGIN] = {"new-origin", 0, NULL, CLI_NOTHING,
                         "Continue even if the services were deployed from another "
                         "repository, or with files or variables that are missing here."},
+    [CLI_FEWER_PORTS] = {"allow-fewer-ports", 0, NULL, CLI_NOTHING,
+                         "Accept a new version of a Compose service that no longer "
+                         "listens on a port."},
     [CLI_NO_BUILD] = {"no-build", 0, NULL, CLI_NOTHING,
                       "Do not build or push images. Apps and jobs keep the images that "
                       "were pushed earlier."},

@@ -55,6 +55,7 @@ enum cli_option {
     CLI_BUILD,
     CLI_NO_BUILD,
     CLI_NEW_ORIGIN,
+    CLI_FEWER_PORTS,
     CLI_INSTANCES,
     CLI_CPUS,
     CLI_MEM,
@@ -180,7 +181,8 @@ enum cli_option {
 /* The guards of a change to an app, of a rollback, and of a release from files. */
 #define CLI_CHANGE_GUARDS                                                                \
     GUARD_DEPLOYMENTS, GUARD_DATA_LOSS, GUARD_SHARED_DATA, GUARD_DOCKER_ONLY
-#define CLI_ROLLBACK_GUARDS CLI_CHANGE_GUARDS, GUARD_EMPTY_VOLUMES, GUARD_SUBPROJECTS
+#define CLI_ROLLBACK_GUARDS                                                              \
+    CLI_CHANGE_GUARDS, GUARD_EMPTY_VOLUMES, GUARD_SUBPROJECTS, CLI_FEWER_PORTS
 #define CLI_PLAN_GUARDS                                                                  \
     GUARD_MANUAL_SETTINGS, GUARD_PROJECT_NAME, GUARD_VOLUME_NAMES, CLI_KEEP_MOUNT_DATA
 #define CLI_RELEASE_GUARDS                                                               \

@@ -27,6 +27,7 @@ struct turn_call {
     struct cli_reply reply;
     const char *step, *deployment;
     uint64_t asked_ms, refused_ms, over_ms;
+    bool has_named_work;
 };
 
 /* Returns what cli_wait() expects. */
@@ -224,6 +225,30 @@ void cli_turn_end(struct cli_turn *t)
 
 /* ---- a deployment in the way ---- */
 
+/* The leader decides whether a change is that fix. */
+static bool yields_to_fix(const json_t *deployment)
+{
+    return json_is_true(json_object_get(deployment, "crashing")) ||
+           cli_is(deployment, "stall", "unready");
+}
+
+static void name_protected_work(struct turn_call *c, const json_t *deployment)
+{
+    bool may_migrate = cli_is(deployment, "stall", "migration");
+    if (c->has_named_work || (!may_migrate && !cli_is(deployment, "stall", "job"))) {
+        return;
+    }
+    c->has_named_work = true;
+    cli_status_line_clear(&c->line);
+    cli_hint(c->t->s,
+             may_migrate
+                 ? "The new image of %s may be migrating its data, so this command "
+                   "does not interrupt it."
+                 : "A one-off job of %s is running, so this command does not "
+                   "interrupt it.",
+             cli_text(deployment, "stalled_app"));
+}
+
 static int look_at_obstacle(void *arg)
 {
     struct turn_call *c = arg;
@@ -238,15 +263,16 @@ static int look_at_obstacle(void *arg)
         return status;
     }
     bool is_halted = cli_is(row, "phase", "paused") ||
-                     cli_is(row, "phase", "awaiting_promotion") ||
-                     json_is_true(json_object_get(row, "crashing"));
+                     cli_is(row, "phase", "awaiting_promotion") || yields_to_fix(row);
+    mu_auto_free char *halt =
+        mu_xasprintf("%s %s", c->deployment, cli_text(row, "stalled_app"));
+    name_protected_work(c, row);
     if (json_object_get(row, "phase") == NULL) {
         c->over_ms = c->asked_ms;
-    } else if (is_halted &&
-               (c->t->halted == NULL || strcmp(c->t->halted, c->deployment) != 0)) {
+    } else if (is_halted && (c->t->halted == NULL || strcmp(c->t->halted, halt) != 0)) {
         /* Such a deployment gives way to a fix, so one more attempt is worth it. */
         free(c->t->halted);
-        c->t->halted = mu_xstrdup(c->deployment);
+        c->t->halted = mu_steal(&halt);
         c->over_ms = c->asked_ms;
     } else if (cli_text(row, "why")[0] != '\0') {
         mu_auto_free char *text =
@@ -269,8 +295,8 @@ bool cli_turn_may_replace(struct cli_turn *t, const json_t *diff, const char *de
     }
     struct turn_call c = {.t = t};
     mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", deployment);
-    bool may = has_fix && call_leader(&c, path, NULL) == CLI_DONE &&
-               json_is_true(json_object_get(c.reply.json, "crashing"));
+    bool may =
+        has_fix && call_leader(&c, path, NULL) == CLI_DONE && yields_to_fix(c.reply.json);
     cli_reply_release(&c.reply);
     return may;
 }
@@ -289,7 +315,10 @@ int cli_turn_await(struct cli_turn *t, const char *deployment)
         return status;
     }
     cli_turn_end(t);
-    cli_hint(s, "Waiting for the deployment %s to finish.", deployment);
+    cli_hint(s,
+             "Waiting for the deployment %s to finish. To replace it, add "
+             "--cancel-deployments.",
+             deployment);
     cli_status_line_begin(&c.line, s, NULL);
     /* --timeout holds for all deployments in the way together. */
     t->waiting_since_ms =

@@ -44,7 +44,7 @@ int cli_turn_confirm(void *turn);
 /* Take an ended turn again. A denial is no error. */
 int cli_turn_resume(struct cli_turn *t);
 void cli_turn_end(struct cli_turn *t);
-/* Whether the instances of that deployment crash, and the dry run `diff` has a fix. */
+/* Whether that deployment waits in vain, and the dry run `diff` has a fix. */
 bool cli_turn_may_replace(struct cli_turn *t, const json_t *diff, const char *deployment);
 /* With --timeout, and in `muster compose`, wait until the deployment may be out of the
  * way. */

@@ -233,14 +233,35 @@ static void show_crashes(struct follow *f, const json_t *deployment)
     f->crashes_asked_ms = rt_clock_now_ms();
 }
 
+static void report_readiness(struct cli_session *s, const json_t *outcome)
+{
+    size_t i;
+    const json_t *one;
+    json_array_foreach (json_object_get(outcome, "readiness"), i, one) {
+        const char *app = cli_text(one, "app");
+        if (json_is_false(json_object_get(one, "ready"))) {
+            mu_auto_free char *why = cli_advice_for_app(s, "why", app);
+            cli_hint(s, "Warning: %s is not ready. '%s' says why.", app, why);
+        } else {
+            cli_hint(s, "Warning: %s no longer listens on port %d.", app,
+                     (int)cli_integer(one, "closed_port"));
+        }
+    }
+}
+
 /* An older leader does not say, so the command waits for the end. */
 static bool only_watch_is_left(struct follow *f)
 {
     mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", f->deployment);
     json_auto_t *row =
         f->s->skips_watch && f->goal == CLI_OTHER_GOAL ? glance_at(f->s, path) : NULL;
-    return json_is_true(json_object_get(row, "serves")) &&
-           !json_is_true(json_object_get(row, "crashing"));
+    bool is_left = json_is_true(json_object_get(row, "serves")) &&
+                   !json_is_true(json_object_get(row, "crashing"));
+    if (is_left) {
+        cli_status_line_clear(&f->status);
+        report_readiness(f->s, row);
+    }
+    return is_left;
 }
 
 /* Make the status line and the advice after a timeout name the app that is not ready. */
@@ -670,6 +691,7 @@ static int report(struct follow *f, int status)
     if (status == CLI_DONE && failure != NULL) {
         return report_failed_release(f, failure);
     }
+    report_readiness(s, f->outcome);
     if (status == CLI_DONE && f->app == NULL && f->outcome != NULL &&
         !cli_is(f->outcome, "result", "succeeded")) {
         return report_early_end(f);
@@ -736,6 +758,24 @@ static int refuse(struct cli_session *s, const struct cli_reply *reply)
                                          : cli_reply_explain(s, reply);
 }
 
+/* The command may have joined a deployment that was waiting for a port already, so the
+ * flag is no part of the change itself. */
+static void allow_fewer_ports(const struct follow *f)
+{
+    struct cli_reply r;
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/deployments/%s/allow-fewer-ports", f->deployment);
+    if (cli_ask(f->s, "POST", path, NULL, &r) != CLI_DONE) {
+        cli_hint(f->s, "Warning: --allow-fewer-ports has not reached the leader.");
+    } else if (cli_reply_has_no_route(&r) || r.status == 405) {
+        cli_hint(f->s, "Warning: --allow-fewer-ports needs a leader of version 0.6.0.");
+    } else if (!cli_reply_is_good(&r) && r.status != 404) { /* 404: it is over */
+        cli_hint(f->s, "Warning: --allow-fewer-ports has no effect. %s",
+                 cli_text(r.json, "message"));
+    }
+    cli_reply_release(&r);
+}
+
 static int follow_reply(struct follow f, struct cli_reply *reply)
 {
     struct cli_session *s = f.s;
@@ -750,6 +790,9 @@ static int follow_reply(struct follow f, struct cli_reply *reply)
     }
     f.deployment = deployment_of(reply->json);
     f.version = cli_text(reply->json, "version");
+    if (cli_has(&s->args, CLI_FEWER_PORTS) && f.deployment[0] != '\0') {
+        allow_fewer_ports(&f);
+    }
     cli_status_line_begin(&f.status, s, "The deployment");
     json_auto_t *crashed = json_object();
     f.crashed = f.goal == CLI_APP_STAYS ? NULL : crashed;

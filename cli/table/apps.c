@@ -89,6 +89,7 @@ const struct cli_command cli_area_apps[] = {
      .options = CLI_OPTIONS(APPLIES,
                             CLI_DEPLOYS,
                             CLI_EXPECT,
+                            CLI_FEWER_PORTS,
                             VERB_REGISTRY_AUTH,
                             CLI_RELEASE_GUARDS,
                             GUARD_JOB_RUNS),

@@ -32,6 +32,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_WAIT,
                             VERB_WAIT_TIMEOUT,
                             BUILDS,
+                            CLI_FEWER_PORTS,
                             VERB_ORPHANS,
                             VERB_RECREATE,
                             VERB_NO_RECREATE,
@@ -142,7 +143,8 @@ const struct cli_command cli_area_compose[] = {
      .summary = "restart the services in new containers",
      .text = "A restart does not upload files, and fails if local bind-mounted files "
              "differ from the deployed copies. Use 'up' to upload them.",
-     .options = CLI_OPTIONS(VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE, STATE_GUARDS),
+     .options = CLI_OPTIONS(
+         VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE, CLI_FEWER_PORTS, STATE_GUARDS),
      VERB},
     {.name = "compose stop",
      .arguments = "[SERVICE...]",

@@ -144,6 +144,37 @@ static uint64_t clamp_ms(uint64_t ms, uint64_t least, uint64_t most)
     return ms < least ? least : ms > most ? most : ms;
 }
 
+static bool is_about_ports(const struct mu_check *m)
+{
+    return plug_is_port_check(m) || plug_is_listing(m);
+}
+
+static uint64_t extra_pause_ms(const struct check *x, uint64_t age_ms)
+{
+    const struct mu_check *m = &x->of->list.v[checks_index(x)];
+    const char *body = x->of->results.v[checks_index(x)].body;
+    /* The port is often open already when its check arrives. */
+    if (is_about_ports(m) && age_ms == 0) {
+        return 1;
+    }
+    /* A container that has opened one port may open more, but few do that late. */
+    bool has_port = plug_is_listing(m) && body != NULL && body[0] != '\0';
+    if (age_ms >= EXTRA_LATE_MS) {
+        return EXTRA_LATE_PAUSE_MS;
+    }
+    return clamp_ms(age_ms / 4, EXTRA_FIRST_PAUSE_MS,
+                    has_port ? EXTRA_LATE_PAUSE_MS : EXTRA_PAUSE_MS);
+}
+
+static bool awaits_news(const struct mu_check *m, const struct mu_check_result *r)
+{
+    if (plug_is_listing(m)) {
+        return r->is_good || !r->is_known;
+    }
+    return (m->purpose != MU_CHECK_GENERAL || plug_is_port_check(m)) &&
+           r->first_success_ms == 0;
+}
+
 /* Plan the regular run at x->slot_ms, or an extra run before it. took_ms is the time of
  * the run that has just ended: a slow check gets longer pauses, and costs more. */
 static void plan_run(struct check *x, uint64_t now_ms, uint64_t took_ms)
@@ -154,23 +185,14 @@ static void plan_run(struct check *x, uint64_t now_ms, uint64_t took_ms)
     uint64_t *spent_ms =
         is_command ? &c->plan->commands_spent_ms : &c->plan->connections_spent_ms;
     /* A task may get its port checks long after its start, and just before an update. */
-    uint64_t age_ms = (plug_is_port_check(m) ? 0 : c->age_ms) + (now_ms - c->started_ms);
-    uint64_t pause_ms = age_ms < EXTRA_LATE_MS
-                            ? clamp_ms(age_ms / 4, EXTRA_FIRST_PAUSE_MS, EXTRA_PAUSE_MS)
-                            : EXTRA_LATE_PAUSE_MS;
-    /* The port is often open already when its check arrives. */
-    if (plug_is_port_check(m) && now_ms == c->started_ms) {
-        pause_ms = 1;
-    }
+    uint64_t age_ms = (is_about_ports(m) ? 0 : c->age_ms) + (now_ms - c->started_ms);
+    uint64_t pause_ms = extra_pause_ms(x, age_ms);
     uint64_t at_ms = now_ms + (pause_ms > took_ms ? pause_ms : took_ms);
     if (*spent_ms > at_ms + EXTRA_BURST_MS) {
         at_ms = *spent_ms - EXTRA_BURST_MS;
     }
-    x->is_extra = c->wants_extra_runs && m->delay_ms == 0 &&
-                  (m->purpose != MU_CHECK_GENERAL || plug_is_port_check(m)) &&
-                  age_ms < EXTRA_END_MS &&
-                  c->results.v[checks_index(x)].first_success_ms == 0 &&
-                  at_ms < x->slot_ms;
+    x->is_extra = c->wants_extra_runs && m->delay_ms == 0 && age_ms < EXTRA_END_MS &&
+                  awaits_news(m, &c->results.v[checks_index(x)]) && at_ms < x->slot_ms;
     if (x->is_extra) {
         /* Connections that hang must not fill the places of the regular runs. */
         uint64_t cost_ms =
@@ -355,6 +377,12 @@ static enum check_news news_of(const struct mu_check *m,
     return is_counted || has_changed ? CHECK_COUNTED : CHECK_NOTHING_NEW;
 }
 
+static bool has_same_body(const struct mu_check_result *r,
+                          const struct mu_probe_outcome *o)
+{
+    return strcmp(r->body != NULL ? r->body : "", o->body != NULL ? o->body : "") == 0;
+}
+
 enum check_news checks_probed(struct task_checks *c,
                               const struct mu_probe *probe,
                               const struct mu_probe_outcome *o,
@@ -374,11 +402,14 @@ enum check_news checks_probed(struct task_checks *c,
         news = note_ignored(&c->results.v[i], cause_of(m, probe, o));
     } else if (counts) {
         struct check_health before = checks_health(c);
+        bool has_other_ports = plug_is_listing(m) && !has_same_body(&c->results.v[i], o);
         struct mu_check_result old = c->results.v[i]; /* its strings may be freed below */
         write_result(&c->results.v[i], m, probe, o, now.wall_ms);
         news = checks_differ(before, checks_health(c))
                    ? CHECK_HEALTH
                    : news_of(m, &old, &c->results.v[i]);
+        /* The scheduler stops asking once it has a listing, so a change must arrive. */
+        news = has_other_ports ? CHECK_READY : news;
     }
     x->token = 0;
     /* The success of an extra run replaces a regular one that is early or overdue. */

@@ -62,7 +62,7 @@ static inline bool checks_differ(struct check_health a, struct check_health b)
 enum check_news {
     CHECK_NOTHING_NEW,
     CHECK_COUNTED, /* a minor change: its report need not be reliable */
-    CHECK_READY,   /* a readiness check has succeeded */
+    CHECK_READY,   /* a readiness check has succeeded, or the open ports have changed */
     CHECK_HEALTH   /* the result of checks_health() has changed */
 };
 

@@ -16,6 +16,8 @@ struct mu_probe {
     uint32_t protocol; /* enum mu_check_protocol */
     /* Open the socket in the network namespace of process pid. */
     bool is_inside;
+    /* Connect to nothing, but list the ports of that namespace (apps/port_check.h). */
+    bool is_listing;
     int64_t pid;
     char address[46]; /* to connect to; "": not known */
     uint16_t port;

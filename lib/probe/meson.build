@@ -1,4 +1,6 @@
 probe_sources = files(
+    'listing.c',
     'net_probe.c',
+    'netns.c',
     'prober.c',
 )

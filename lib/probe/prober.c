@@ -2,19 +2,15 @@
  *
  * begin() chooses how to make an attempt. A connection from the agent's network is made
  * by net_probe.c. For a connection inside the container's network, a worker thread first
- * opens the socket there. A command runs in the container. In each case, end() reports
- * the outcome and starts the next attempt. */
+ * opens the socket there. A worker thread also makes a listing. A command runs in the
+ * container. In each case, end() reports the outcome and starts the next attempt. */
 #include "probe/prober.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,109 +20,9 @@
 #include "base/check.h"
 #include "base/list.h"
 #include "base/utf8.h"
+#include "probe/listing.h"
 #include "probe/net_probe.h"
-
-/* ---- sockets in other networks ---- */
-
-/* Opens sockets in the network of another process, for checks that connect from inside of
- * a container. A socket stays in the network namespace in which it was opened, whichever
- * thread uses it. */
-
-/* fd is a TCP socket that is not connected. The receiver closes it. After an error, fd is
- * a negative errno code. */
-typedef void (*netns_socket_cb)(void *arg, int fd);
-
-#define OWN_PATH "/proc/thread-self/ns/net"
-
-struct opening {
-    int64_t pid;
-    bool is_ipv6;
-    int fd;
-    netns_socket_cb cb;
-    void *arg;
-};
-
-static void path_of(int64_t pid, char *out, size_t size)
-{
-    (void)snprintf(out, size, "/proc/%" PRId64 "/ns/net", pid);
-}
-
-/* Returns 1 if the process is in the agent's own network namespace, so that an ordinary
- * socket is enough. Returns 0 if it is in another namespace. After an error, returns a
- * negative errno code (-ENOENT: there is no such process). */
-static int netns_is_own(int64_t pid)
-{
-    char path[64];
-    path_of(pid, path, sizeof(path));
-    struct stat own, theirs;
-    if (stat(OWN_PATH, &own) != 0 || stat(path, &theirs) != 0) {
-        return -errno;
-    }
-    /* namespaces(7): processes with the same device and inode number here share a
-     * namespace. */
-    return own.st_dev == theirs.st_dev && own.st_ino == theirs.st_ino;
-}
-
-static int open_between(int own, int theirs, bool is_ipv6)
-{
-    if (setns(theirs, CLONE_NEWNET) != 0) {
-        return -errno;
-    }
-    /* A socket stays in the network in which it was created, whichever thread uses it
-     * later. */
-    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    int rc = fd < 0 ? -errno : fd;
-    /* This thread does other work for the agent later, which must not run in the
-     * container's network. Switching back cannot fail, because the first setns() was
-     * allowed. */
-    int back = setns(own, CLONE_NEWNET);
-    MU_ASSERT(back == 0);
-    return rc;
-}
-
-static void work(void *arg)
-{
-    struct opening *o = arg;
-    char path[64];
-    path_of(o->pid, path, sizeof(path));
-    /* Open our own namespace first, because it is the only way back. */
-    int own = open(OWN_PATH, O_RDONLY | O_CLOEXEC);
-    int theirs = own < 0 ? -1 : open(path, O_RDONLY | O_CLOEXEC);
-    o->fd = theirs < 0 ? -errno : open_between(own, theirs, o->is_ipv6);
-    if (theirs >= 0) {
-        (void)close(theirs); /* nothing was written */
-    }
-    if (own >= 0) {
-        (void)close(own);
-    }
-}
-
-static void done(void *arg)
-{
-    struct opening *o = arg;
-    netns_socket_cb cb = o->cb;
-    void *cb_arg = o->arg;
-    int fd = o->fd;
-    free(o);
-    cb(cb_arg, fd);
-}
-
-/* A worker thread opens the socket. cb runs once, from the loop. If this returns an
- * error, cb never runs. */
-static int netns_open_socket(
-    const struct mu_host *host, int64_t pid, bool is_ipv6, netns_socket_cb cb, void *arg)
-{
-    struct opening *o = MU_NEW(struct opening);
-    *o = (struct opening){
-        .pid = pid, .is_ipv6 = is_ipv6, .fd = -EIO, .cb = cb, .arg = arg};
-    /* setns() changes only the thread that calls it. The loop thread must stay in the
-     * host's network. */
-    int rc = host->work(host, work, done, o);
-    if (rc < 0) {
-        free(o);
-    }
-    return rc;
-}
+#include "probe/netns.h"
 
 /* ---- commands ---- */
 
@@ -275,6 +171,9 @@ struct attempt {
     struct mu_timer *refusal;
     uint32_t refusal_end; /* enum mu_probe_end */
     char text[256];       /* the reason of the refusal */
+    /* The result of the worker thread: a socket, 0 for a listing, or an error. */
+    int worked;
+    struct mu_buf listing;
 };
 
 static void start_waiting(struct prober *p);
@@ -283,6 +182,7 @@ static void attempt_free(struct attempt *a)
 {
     mu_list_remove(&a->link);
     mu_probe_release(&a->what);
+    mu_buf_release(&a->listing);
     free(a);
 }
 
@@ -358,22 +258,35 @@ static void refuse_network(struct attempt *a, int code)
     refuse(a, err.text);
 }
 
-static void on_socket(void *arg, int fd)
+static void work_inside(void *arg)
+{
+    struct attempt *a = arg;
+    const struct mu_probe *what = &a->what;
+    int domain = strchr(what->address, ':') != NULL ? AF_INET6 : AF_INET;
+    a->worked = what->is_listing ? listing_read(what->pid, what->address, &a->listing)
+                                 : netns_socket(what->pid, domain, SOCK_STREAM, 0);
+}
+
+static void on_worked(void *arg)
 {
     struct attempt *a = arg;
     struct prober *p = a->owner;
     p->opening_count--;
     /* The worker could not be stopped when the attempt was cancelled. */
     if (a->is_cancelled) {
-        if (fd >= 0) {
-            (void)close(fd); /* nothing was written */
+        if (a->worked >= 0 && !a->what.is_listing) {
+            (void)close(a->worked); /* nothing was written */
         }
         end(a, NULL);
         maybe_stopped(p);
-    } else if (fd < 0) {
-        refuse_network(a, fd);
+    } else if (a->worked < 0) {
+        refuse_network(a, a->worked);
+    } else if (a->what.is_listing) {
+        end(a, &(struct mu_probe_outcome){.end = MU_PROBE_ANSWERED,
+                                          .status = 1,
+                                          .body = mu_buf_str(&a->listing)});
     } else {
-        connect_with(a, fd);
+        connect_with(a, a->worked);
     }
 }
 
@@ -383,14 +296,12 @@ static void begin_inside(struct attempt *a)
     /* Without a pid, the network of the container is not known. */
     int is_own = a->what.pid > 0 ? netns_is_own(a->what.pid) : -ESRCH;
     /* If the container uses the host's network, there is no namespace to enter. */
-    if (is_own > 0) {
+    if (is_own > 0 && !a->what.is_listing) {
         connect_with(a, -1);
         return;
     }
-    int rc = is_own < 0
-                 ? is_own
-                 : netns_open_socket(p->cfg.host, a->what.pid,
-                                     strchr(a->what.address, ':') != NULL, on_socket, a);
+    const struct mu_host *host = p->cfg.host;
+    int rc = is_own < 0 ? is_own : host->work(host, work_inside, on_worked, a);
     if (rc < 0) {
         refuse_network(a, rc);
     } else {
@@ -413,7 +324,7 @@ static void begin_command(struct attempt *a)
 static void begin(struct attempt *a)
 {
     if (a->what.protocol != MU_CHECK_COMMAND) {
-        if (a->what.is_inside) {
+        if (a->what.is_inside || a->what.is_listing) {
             begin_inside(a);
         } else if (a->what.address[0] == '\0') {
             refuse(a, "the container's address is not known");

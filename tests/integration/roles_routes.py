@@ -165,6 +165,7 @@ POST /v2/pods/{id...} /v2/pods/$g/tmp-pod::restart?force=true
 DELETE /v2/pods/{id...} /v2/pods/$g/tmp-pod?force=true
 DELETE /v2/queue/{id...} /v2/queue/$g/waits/delay
 POST /muster/deployments/{id}/promote /muster/deployments/$deployment/promote =409
+POST /muster/deployments/{id}/allow-fewer-ports /muster/deployments/$deployment/allow-fewer-ports
 DELETE /v2/deployments/{id} /v2/deployments/$deployment
 POST /muster/jobs /muster/jobs?dryRun=true <jobs
 POST /v1/jobs/{id}/runs/{run}/actions/stop =200,202,404

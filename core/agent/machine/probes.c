@@ -8,6 +8,7 @@
 #include "agent/machine/journal.h"
 #include "agent/machine/task_list.h"
 #include "agent/machine/updates.h"
+#include "apps/port_check.h"
 #include "domain/task.h"
 
 #define TIMEOUT_MS 20000u /* for checks without a timeout */
@@ -63,6 +64,7 @@ static void probe(struct agent *a, const struct check *x)
         .check = checks_index(x),
         .protocol = m->protocol,
         .is_inside = m->is_inside,
+        .is_listing = plug_is_listing(m),
         .pid = t->context.pid,
         .port = m->port,
         .target = mu_xstrdup(m->protocol == MU_CHECK_COMMAND ? m->command : m->path),

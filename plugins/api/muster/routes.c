@@ -61,6 +61,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/versions/{id...}", mst_on_versions, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/deployments/{id}", mst_on_outcome, MU_ACTION_VIEW_APPS},
     {"POST", "/muster/deployments/{id}/promote", mst_on_promote, MU_ACTION_CHANGE_APPS},
+    {"POST", "/muster/deployments/{id}/allow-fewer-ports", mst_on_fewer_ports,
+     MU_ACTION_CHANGE_APPS},
     {"GET", "/muster/history", mst_on_history, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/nodes", mst_on_nodes, MU_ACTION_READ},
     {"GET", "/muster/nodes/{id}", mst_on_node, MU_ACTION_READ},

@@ -176,6 +176,8 @@ static const struct wording {
     {"DELETE", "/v2/deployments/*", "The deployment ", " was cancelled", OF_CLUSTER},
     {"POST", "/muster/deployments/*/promote", "The deployment ", " was promoted",
      OF_CLUSTER},
+    {"POST", "/muster/deployments/*/allow-fewer-ports", "The deployment ",
+     " was allowed to close ports", OF_CLUSTER},
     {"PUT", "/muster/secrets/*", "The secret ", " was set", HAS_DRY_RUN},
     {"DELETE", "/muster/secrets/*", "The secret ", " was deleted", OF_CLUSTER},
     {"PUT", "/muster/addresses/*", "The floating IP ", " was added", OF_CLUSTER},

@@ -653,7 +653,7 @@ static bool take_input(struct scheduler_driver *r, struct mu_list *from)
                                  .msg = &in->msg,
                                  .command = &in->command};
     struct oldest_master oldest;
-    if (in->type == SCHED_EV_COMMAND) {
+    if (in->type == SCHED_EV_COMMAND || in->type == SCHED_EV_CONNECTED) {
         oldest = (struct oldest_master){0};
         r->core->list_masters(r->core, note_if_older, &oldest);
         ev.oldest = &oldest;

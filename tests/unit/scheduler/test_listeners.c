@@ -1,11 +1,12 @@
-/* An instance of a Compose service without checks is ready when its ports are open. */
+/* The ports of domains, and ports outside a release. These agents list no ports, so only
+ * connections tell. test_readiness.c has the tables for releases. */
 #include "releases_kit.h"
 
 #include <muster/network.h>
 
 #include "launch/network.h"
 
-enum { DOMAIN = 0 };
+enum { DOMAIN = 0, LISTING = 0, FIRST_PORT_CHECK = 1 };
 
 static struct world world, *const w = &world;
 
@@ -75,7 +76,8 @@ static void listen_on(const char *cmd, uint16_t port)
     mu_map_foreach (e, &w->tasks) {
         const struct fake_task *t = e->value;
         for (size_t i = 0; t->state == MU_TASK_RUNNING && i < t->checks.count; i++) {
-            if (t->checks.v[i].port == port && strcmp(t->info->command.value, cmd) == 0) {
+            if (i != LISTING && t->checks.v[i].port == port &&
+                strcmp(t->info->command.value, cmd) == 0) {
                 fake_check(w, t->info->id.s, i, true);
             }
         }
@@ -116,7 +118,7 @@ static void a_release_waits_for_the_required_ports(void **state)
         {8080, 80, 8080, 80, "nothing listens on port 80"},
         {8080, 80, 8080, 81, "nothing listens on port 81"},
         {8080, 81, 8080, 81, NULL},
-        {8080, 80, 9090, 80, NULL},
+        {8080, 80, 9090, 80, "nothing listens on port 80"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         serve_old(leading(service("old"), cases[i].old_published, cases[i].old_target));
@@ -177,7 +179,7 @@ static void a_new_domain_neither_restarts_nor_gates_an_instance(void **state)
     serve_old(service("old"));
     deploy(w, site("old"));
     fake_upgrade(w, fake_task(w, task_with(w, "old"))->agent);
-    fake_check(w, task_with(w, "old"), 0, false);
+    fake_check(w, task_with(w, "old"), FIRST_PORT_CHECK, false);
     world_advance(w, 20000);
     assert_int_equal(w->launched, 1);
     assert_int_equal(gated(), 0);
@@ -258,27 +260,12 @@ static void a_rollback_needs_no_port_that_only_the_failed_version_opened(void **
     assert_int_equal(gated(), 0);
 }
 
-static void a_port_that_was_open_once_delays_only_one_replacement(void **state)
-{
-    (void)state;
-    serve_old(leading(site("old"), 9229, 81));
-    listen_on("old", 81);
-    for (int crash = 0; crash < 2; crash++) {
-        end_one(w, "old", MU_TASK_FAILED);
-        world_advance(w, 20000);
-        listen_on("old", 80);
-        assert_int_equal(gated(), crash == 0);
-        world_advance(w, MINUTE_MS);
-        assert_int_equal(gated(), 0);
-    }
-}
-
 static void a_repeated_first_release_waits_again(void **state)
 {
     for (int has_other_port = 0; has_other_port < 2; has_other_port++) {
         deploy(w, leading(site("old"), 8081, 81));
         listen_on("old", has_other_port ? 81 : 0);
-        fake_check(w, task_with(w, "old"), 0, false);
+        fake_check(w, task_with(w, "old"), FIRST_PORT_CHECK, false);
         world_advance(w, 4 * MINUTE_MS);
         assert_story(w, "/a", "old failed");
         struct mu_app *again = leading(site("old"), 8081, 81);
@@ -300,6 +287,8 @@ static void lost_checks_are_sent_again_until_the_instance_is_ready(void **state)
     world_advance(w, 6000);
     listen_on("old", 80);
     assert_int_equal(gated(), 0);
+    fake_check(w, task_with(w, "old"), LISTING, true);
+    world_run(w);
     size_t sent = w->set_checks;
     world_advance(w, MINUTE_MS);
     assert_int_equal(w->set_checks, sent);
@@ -320,7 +309,6 @@ int main(void)
         WORLD_TEST(a_drain_keeps_the_instance_until_its_replacement_listens),
         WORLD_TEST(a_rollback_ends_although_the_domain_stays_closed),
         WORLD_TEST(a_rollback_needs_no_port_that_only_the_failed_version_opened),
-        WORLD_TEST(a_port_that_was_open_once_delays_only_one_replacement),
         WORLD_TEST(a_repeated_first_release_waits_again),
         WORLD_TEST(lost_checks_are_sent_again_until_the_instance_is_ready),
     };

@@ -259,6 +259,24 @@ static void write_traffic_of_app(void *arg, const void *row)
     }
 }
 
+static void write_readiness_of_app(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    struct mu_jw *w = &o->answer.w;
+    const struct mu_app_row *r = row;
+    if (r->made_by == NULL || strcmp(r->made_by, o->id) != 0 ||
+        (!r->ended_unready && r->dropped_port == 0)) {
+        return;
+    }
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "app", r->app->id);
+    mu_jw_kv_bool(w, "ready", !r->ended_unready);
+    if (r->dropped_port != 0) {
+        mu_jw_kv_int(w, "closed_port", r->dropped_port);
+    }
+    mu_jw_object_end(w);
+}
+
 static void write_version_of_app(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -286,6 +304,18 @@ static void each_app_of_outcome(struct outcome *o, mu_row_cb cb)
     }
 }
 
+static void write_stall(struct outcome *o, const struct mu_deployment_row *d)
+{
+    static const char *const names[] = {[MU_STALL_UNREADY] = "unready",
+                                        [MU_STALL_MIGRATION] = "migration",
+                                        [MU_STALL_JOB] = "job"};
+    if (d->stall != MU_STALL_NONE && d->stall <= MU_STALL_JOB &&
+        plug_may(&o->viewer, MU_ACTION_VIEW_APPS, d->stalled_app)) {
+        mu_jw_kv_string(&o->answer.w, "stall", names[d->stall]);
+        mu_jw_kv_string(&o->answer.w, "stalled_app", d->stalled_app);
+    }
+}
+
 static void find_running(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -297,6 +327,7 @@ static void find_running(void *arg, const void *row)
         mst_write_phase(&o->answer.w, d);
         mu_jw_kv_bool(&o->answer.w, "serves", d->serves);
         mu_jw_kv_bool(&o->answer.w, "crashing", d->is_crashing);
+        write_stall(o, d);
         plug_kv_optional(&o->answer.w, "why", d->waiting_for);
         /* Clients poll a running deployment, so its response must not visit all apps. */
         for (size_t i = 0; o->is_running && i < d->affected_count; i++) {
@@ -342,6 +373,9 @@ void mst_on_outcome(void *arg,
         each_app_of_outcome(&o, warn_of_app);
     }
     mu_jw_array_end(&o.answer.w);
+    plug_kv_array(&o.answer.w, "readiness");
+    each_app_of_outcome(&o, write_readiness_of_app);
+    mu_jw_array_end(&o.answer.w);
     plug_kv_array(&o.answer.w, "traffic");
     each_app_of_outcome(&o, write_traffic_of_app);
     mu_jw_array_end(&o.answer.w);
@@ -360,7 +394,7 @@ void mst_on_outcome(void *arg,
     mu_strings_release(&o.apps);
 }
 
-/* ---- the promotion ---- */
+/* ---- commands that let a deployment go on ---- */
 
 struct promotion {
     const char *id;
@@ -382,15 +416,12 @@ static void ask_about_apps(void *arg, const void *row)
     }
 }
 
-void mst_on_promote(void *arg,
-                    struct mu_http_exchange *x,
-                    const struct mu_http_request *req)
+static void command_deployment(struct mst *m,
+                               struct mu_http_exchange *x,
+                               const struct mu_http_request *req,
+                               enum mu_command_type type)
 {
-    struct mst *m = arg;
     struct promotion p = {.id = req->params[0]};
-    if (!mst_lead(m, x, mst_on_promote)) {
-        return;
-    }
     mst_viewer_init(m, req, &p.viewer);
     /* The promotion concerns the hidden apps too, so read the rows unfiltered. */
     int rc = m->core->query(m->core, MU_Q_DEPLOYMENTS, NULL, ask_about_apps, &p);
@@ -403,12 +434,29 @@ void mst_on_promote(void *arg,
                    "You may not change all apps of this deployment: your role or --acls "
                    "does not allow it.");
     } else {
-        struct mu_command_request command = {
-            .type = MU_CMD_DEPLOYMENT_PROMOTE, .ids = &p.id, .id_count = 1};
+        struct mu_command_request command = {.type = type, .ids = &p.id, .id_count = 1};
         struct mst_object answer;
         mst_object_begin(&answer);
         mu_jw_kv_string(&answer.w, "deploymentId", p.id);
         mst_write_time(&answer.w, "version", p.version_ms);
         mst_submit(m, x, &command, &answer);
+    }
+}
+
+void mst_on_promote(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    if (mst_lead(arg, x, mst_on_promote)) {
+        command_deployment(arg, x, req, MU_CMD_DEPLOYMENT_PROMOTE);
+    }
+}
+
+void mst_on_fewer_ports(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
+{
+    if (mst_lead(arg, x, mst_on_fewer_ports)) {
+        command_deployment(arg, x, req, MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS);
     }
 }

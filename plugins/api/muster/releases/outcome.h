@@ -10,6 +10,9 @@
 void mst_on_outcome(void *arg,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req);
+void mst_on_fewer_ports(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req);
 void mst_on_promote(void *arg,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req);

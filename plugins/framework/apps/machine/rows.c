@@ -103,6 +103,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
     bool runs = t->state == MU_TASK_RUNNING;
     const struct scheduler_change *release = release_of(t->app);
     const char *why = task_waiting_for(t);
+    const struct task_listeners *l = &task_rare(t)->listeners;
     *out = (struct mu_app_task_row){
         .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
         .is_unknown = tally_is_unknown(t),
@@ -127,8 +128,8 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
         .checks = runs ? t->results.v : NULL,
         .check_count = runs ? t->results.count : 0,
         .closed_port =
-            runs && t->kill == KILL_NONE ? task_rare(t)->listeners.closed_port : 0,
-        .awaits_ports = task_rare(t)->listeners.state != LISTENERS_READY,
+            runs && t->kill == KILL_NONE && !l->is_in_grace ? l->closed_port : 0,
+        .awaits_ports = listeners_hold_traffic(l),
     };
 }
 

@@ -553,9 +553,6 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
         on_message(s, ev->msg);
         return;
     case SCHED_EV_COMMAND:
-        if (ev->oldest != NULL) {
-            s->commands.oldest = *ev->oldest;
-        }
         commands_add(s, ev->token, ev->command);
         return;
     case SCHED_EV_RUN_CHANGED:
@@ -635,6 +632,9 @@ void scheduler_step(struct scheduler *s,
     s->now = ev->now;
     s->kills_left = kills_per_step(s);
     emit_begin(s, out);
+    if (ev->oldest != NULL) {
+        s->commands.oldest = *ev->oldest;
+    }
     /* Run overdue timers first. The event then finds the same state as if the timers had
      * fired on time. */
     run_timers(s);

@@ -22,6 +22,7 @@
 #include "domain/now.h"
 #include "launch/group_quota.h"
 #include "machine/guards/hazards.h"
+#include "machine/health/port_set.h"
 
 struct job_calls;
 struct job_command;
@@ -148,10 +149,10 @@ struct scheduler_task_record {
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
     char *partner;          /* see launch/partners.h; NULL: none */
-    /* See health/listeners.h. `answered` is a copy of the app's list. */
-    bool awaits_ports;
-    uint16_t *answered;
-    size_t answered_count;
+    /* See health/listeners.h. `known_ports` is a copy of the app's list. Only a leader
+     * before 0.6.0 writes `answered`: published ports, by their numbers on gateways. */
+    bool awaits_ports, serves_early;
+    struct port_set known_ports, answered;
 };
 /* How far a change is with the jobs of `release.before`: see releases/before.h. */
 struct scheduler_before {
@@ -169,6 +170,13 @@ enum former_health {
     FORMER_RUNNING, /* it ran without a health check, or the change replaces nothing */
     FORMER_UNWELL,  /* it was new, unhealthy, or not running */
     FORMER_ENDED    /* it has `rerun`, had ended, and only starts again */
+};
+/* How a Compose service was before its release: see releases/baseline.h. */
+struct scheduler_baseline {
+    struct port_set ports;   /* the TCP ports that all its ready instances had open */
+    bool was_broken;         /* it was crashing, unhealthy or not listening */
+    bool has_served;         /* the release returns to a version that has worked */
+    bool allows_fewer_ports; /* a user has accepted that `ports` stay closed */
 };
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
@@ -188,6 +196,7 @@ struct scheduler_change {
     const struct mu_app *back;
     int64_t back_ms;
     struct scheduler_before before;
+    struct scheduler_baseline baseline;
     uint32_t former; /* enum former_health */
     bool owes_jobs;  /* for the note of `to`; the deployment's record lacks it */
 };
@@ -282,6 +291,8 @@ enum version_standing {
 struct scheduler_version_marks {
     uint32_t standing;  /* enum version_standing */
     bool has_used_data; /* see releases/migration.h */
+    bool ended_unready; /* these two are as in struct mu_app_row */
+    uint16_t dropped_port;
 };
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
@@ -371,7 +382,7 @@ struct scheduler_event {
     const struct scheduler_record *record;
     const struct mu_msg *msg;
     const struct mu_command_request *command;
-    const struct oldest_master *oldest; /* with a command; NULL: unchanged */
+    const struct oldest_master *oldest; /* NULL: unchanged */
 };
 
 enum scheduler_effect_type {

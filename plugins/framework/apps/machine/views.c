@@ -362,6 +362,8 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
         .evidence = evidence_of(&a->releases.v[releases_latest(&a->releases)]),
         .is_known_good = known_good_as_target(a, a->releases.count - 1),
         .is_kept_for_data = migration_is_kept(a),
+        .ended_unready = a->releases.v[a->releases.count - 1].marks.ended_unready,
+        .dropped_port = a->releases.v[a->releases.count - 1].marks.dropped_port,
     };
     if (a->failure != NULL &&
         (a->failure->state != MU_TASK_FINISHED || failure_finished(a, a->def) > 0)) {
@@ -482,6 +484,8 @@ static int query_versions(
             .rollback = r->failure != NULL ? r->failure->rollback : 0,
             .made_by = maker_of(r),
             .is_undo = r->is_undo,
+            .ended_unready = r->marks.ended_unready,
+            .dropped_port = r->marks.dropped_port,
             .is_behind_data =
                 migration_since(a, a->versions.v[i - 1]).state != MIGRATION_NONE,
             .author = r->author,

@@ -33,6 +33,7 @@
 #include "machine/orphans/wait.h"
 #include "machine/releases/migration.h"
 #include "machine/releases/runs.h"
+#include "machine/releases/stalls.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
 #include "machine/tasks/failures.h"
@@ -636,6 +637,7 @@ void waiting_put_deployment(const struct scheduler *s,
     }
     row->serves = goal_all_serve(s, d);
     row->is_crashing = goal_any_crashes(s, d);
+    stalls_describe(s, d, now_ms, row);
     /* Describe only one app, because a step may have thousands of apps. */
     const struct sched_app *a = first_awaited_app(s, d);
     if (a != NULL) {

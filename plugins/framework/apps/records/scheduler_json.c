@@ -150,6 +150,25 @@ static uint16_t *port_list_decode(struct mu_jr *r,
     return ports;
 }
 
+static void port_set_encode(struct mu_jw *w, const char *key, const struct port_set *set)
+{
+    if (set->count > 0) {
+        port_list_encode(w, key, set->v, set->count);
+    }
+}
+
+static void port_set_decode(struct mu_jr *r,
+                            const struct mu_jv *o,
+                            const char *key,
+                            struct port_set *out)
+{
+    size_t count;
+    mu_auto_free uint16_t *ports = port_list_decode(r, o, key, &count);
+    for (size_t i = 0; i < count; i++) {
+        port_set_add(out, ports[i]);
+    }
+}
+
 /* All times are wall-clock times, because monotonic times mean nothing in another
  * process. */
 static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
@@ -176,9 +195,9 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     /* A new leader shows these results until the task's agent has registered again. */
     check_results_encode(w, "results", &t->results);
     mu_jw_opt_true(w, "awaits_ports", t->awaits_ports);
-    if (t->answered_count > 0) {
-        port_list_encode(w, "answered", t->answered, t->answered_count);
-    }
+    mu_jw_opt_true(w, "serves_early", t->serves_early);
+    port_set_encode(w, "known_ports", &t->known_ports);
+    port_set_encode(w, "answered", &t->answered);
     containers_encode(w, &t->containers);
     mu_jw_opt_string(w, "home", t->home_id.s);
     mu_jw_opt_text(w, "partner", t->partner);
@@ -202,7 +221,9 @@ static struct scheduler_task_record *task_decode(struct mu_jr *r, const struct m
     mu_pairs_decode(r, o, "attrs", &t->attributes);
     check_results_decode(r, o, "results", &t->results);
     t->awaits_ports = mu_jr_bool(r, o, "awaits_ports");
-    t->answered = port_list_decode(r, o, "answered", &t->answered_count);
+    t->serves_early = mu_jr_bool(r, o, "serves_early");
+    port_set_decode(r, o, "known_ports", &t->known_ports);
+    port_set_decode(r, o, "answered", &t->answered);
     containers_decode(r, o, &t->containers);
     MU_JR_ID(r, o, "home", &t->home_id);
     t->partner = mu_jr_strdup(r, o, "partner");
@@ -250,6 +271,10 @@ static void deployment_encode(struct mu_jw *w,
         mu_jw_opt_true(w, "promoted", c->is_promoted);
         mu_jw_opt_true(w, "paused", c->is_paused);
         mu_jw_opt_uint(w, "former", c->former);
+        port_set_encode(w, "former_ports", &c->baseline.ports);
+        mu_jw_opt_true(w, "was_broken", c->baseline.was_broken);
+        mu_jw_opt_true(w, "has_served", c->baseline.has_served);
+        mu_jw_opt_true(w, "fewer_ports", c->baseline.allows_fewer_ports);
         if (c->before.since_ms != 0) {
             mu_jw_kv_string(w, "jobs_origin", c->before.origin.s);
             mu_jw_kv_int(w, "jobs_since", c->before.since_ms);
@@ -294,6 +319,10 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->is_promoted = mu_jr_bool(r, e, "promoted");
     c->is_paused = mu_jr_bool(r, e, "paused");
     c->former = (uint32_t)mu_jr_uint(r, e, "former", FORMER_ENDED);
+    port_set_decode(r, e, "former_ports", &c->baseline.ports);
+    c->baseline.was_broken = mu_jr_bool(r, e, "was_broken");
+    c->baseline.has_served = mu_jr_bool(r, e, "has_served");
+    c->baseline.allows_fewer_ports = mu_jr_bool(r, e, "fewer_ports");
     MU_JR_ID(r, e, "jobs_origin", &c->before.origin);
     c->before.since_ms = mu_jr_int(r, e, "jobs_since");
     c->before.tries = (uint32_t)mu_jr_uint(r, e, "jobs_tries", INT32_MAX / 2);
@@ -618,6 +647,8 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
     mu_jw_opt_uint(w, "standing", rec->note.marks.standing);
     mu_jw_opt_true(w, "used_data", rec->note.marks.has_used_data);
+    mu_jw_opt_true(w, "ended_unready", rec->note.marks.ended_unready);
+    mu_jw_opt_uint(w, "dropped_port", rec->note.marks.dropped_port);
     mu_jw_opt_text(w, "author", rec->note.author);
     if (rec->note.evidence.is_set) {
         evidence_encode(w, &rec->note.evidence.v);
@@ -648,6 +679,8 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
     out->marks.standing = (uint32_t)mu_jr_uint(r, o, "standing", UINT32_MAX);
     out->marks.has_used_data = mu_jr_bool(r, o, "used_data");
+    out->marks.ended_unready = mu_jr_bool(r, o, "ended_unready");
+    out->marks.dropped_port = (uint16_t)mu_jr_uint(r, o, "dropped_port", UINT16_MAX);
     out->author = mu_jr_strdup(r, o, "author");
     const struct mu_jv *evidence = mu_jr_object(r, o, "evidence");
     if (evidence != NULL) {

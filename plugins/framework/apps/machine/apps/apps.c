@@ -103,7 +103,7 @@ void app_free(struct scheduler *s, struct sched_app *a)
     timer_set(s, &a->launch.timer, MU_NEVER_MS);
     timer_set(s, &a->walk_timer, MU_NEVER_MS);
     timer_set(s, &a->listeners.timer, MU_NEVER_MS);
-    MU_VEC_RELEASE(&a->listeners.answered);
+    MU_VEC_RELEASE(&a->listeners.known);
     timer_set(s, &a->release_timer, MU_NEVER_MS);
     /* converge() in scheduler.c must not find the freed app in this list. */
     mu_list_remove(&a->dirty);

@@ -36,7 +36,9 @@ void releases_note(struct sched_app *a,
         own->marks = note->marks;
     }
     own->has_unstored_marks = own->marks.standing != note->marks.standing ||
-                              own->marks.has_used_data != note->marks.has_used_data;
+                              own->marks.has_used_data != note->marks.has_used_data ||
+                              own->marks.ended_unready != note->marks.ended_unready ||
+                              own->marks.dropped_port != note->marks.dropped_port;
     mu_text_set(&own->author, note->author);
     release_failure_destroy(own->failure);
     own->failure = release_failure_copy(note->failure);

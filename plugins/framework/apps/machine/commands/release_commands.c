@@ -21,10 +21,12 @@
 #include "machine/health/excuses.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
+#include "machine/releases/baseline.h"
 #include "machine/releases/before.h"
 #include "machine/releases/failure.h"
 #include "machine/releases/faults.h"
 #include "machine/releases/migration.h"
+#include "machine/releases/stalls.h"
 #include "machine/secrets/pins.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
@@ -157,14 +159,6 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
     mu_map_release(&needed);
 }
 
-/* Is a service running whose old version did its work and exited? */
-static bool runs_one_off(const struct sched_app *a, const struct mu_app *old)
-{
-    return a->def != NULL && plug_is_compose_service(a->def) && a->def->may_finish &&
-           !a->def->rolls_back_over_data && failure_finished(a, old) > 0 &&
-           !release_is_culprit(a) && tally_present(&a->tally, 0) > 0;
-}
-
 /* Decide which apps the rollback of d must not interrupt. Returns false if the rollback
  * has to wait, because an instance may still exit quickly. Meanwhile the failed app
  * already gets instances of its old version. */
@@ -178,7 +172,7 @@ static bool choose_kept_apps(const struct scheduler *s, struct deployment *d)
             continue;
         }
         enum migration_state state = migration_since(a, old).state;
-        d->states[i].is_kept = state != MIGRATION_NONE || runs_one_off(a, old);
+        d->states[i].is_kept = state != MIGRATION_NONE || stalls_runs_one_off(a, old);
         is_decided = is_decided && state != MIGRATION_UNDECIDED;
     }
     return is_decided ||
@@ -367,7 +361,8 @@ static void propose_jobs_done(struct proposal *p, const struct deployment *d)
 static bool changes_a_record(const struct queued_command *c)
 {
     return c->type == MU_CMD_DEPLOYMENT_PROMOTE || c->type == CMD_RELEASE_PAUSE ||
-           c->type == CMD_RELEASE_JOBS_DONE;
+           c->type == CMD_RELEASE_JOBS_DONE ||
+           c->type == MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS;
 }
 
 static int
@@ -409,7 +404,7 @@ bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     } else if (c->type == CMD_RELEASE_PAUSE) {
         (void)version_notes_again(p, culprit_of(s, d),
                                   culprit_of(s, d)->versions.count - 1);
-    } else {
+    } else if (c->type == MU_CMD_DEPLOYMENT_PROMOTE) {
         o->status = propose_promotion(s, p, d, &o->err);
     }
     return true;
@@ -438,6 +433,13 @@ static void note_jobs(const struct proposal *p,
     }
 }
 
+static void allow_fewer_ports(struct scheduler_change *changes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        changes[i].baseline.allows_fewer_ports = changes[i].is_release;
+    }
+}
+
 void release_record(const struct scheduler *s,
                     const struct proposal *p,
                     struct record_list *out)
@@ -449,7 +451,9 @@ void release_record(const struct scheduler *s,
     /* Change only the record. The deployment changes when the record is stored. */
     record_deployment(out, d);
     struct scheduler_change *changes = out->v[out->count - 1].deployment->changes;
-    if (p->command->type != CMD_RELEASE_JOBS_DONE) {
+    if (p->command->type == MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS) {
+        allow_fewer_ports(changes, d->change_count);
+    } else if (p->command->type != CMD_RELEASE_JOBS_DONE) {
         changes[d->release.culprit].is_paused = p->command->type == CMD_RELEASE_PAUSE;
     }
     note_jobs(p, d, changes);
@@ -525,6 +529,8 @@ void release_apply(struct scheduler *s, const struct proposal *p)
     note_jobs(p, d, d->changes);
     if (p->command->type == CMD_RELEASE_JOBS_DONE) {
         apply_jobs_done(s, p, d);
+    } else if (p->command->type == MU_CMD_DEPLOYMENT_ALLOW_FEWER_PORTS) {
+        allow_fewer_ports(d->changes, d->change_count);
     } else if (p->command->type == CMD_RELEASE_PAUSE) {
         s->runs.must_sweep = true;
         d->changes[d->release.culprit].is_paused = true;
@@ -622,6 +628,9 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
         c->is_promoted = running != NULL && running->is_promoted &&
                          running->to->last_config_ms == c->to->last_config_ms;
     }
+    if (c->is_release) {
+        baseline_prepare(s, a, c);
+    }
 }
 
 static bool has_release(const struct deployment *d)
@@ -670,12 +679,42 @@ static bool is_through(const struct scheduler *s, const struct sched_app *a)
            goal_is_reached(a);
 }
 
+static bool replaces_tasks(const struct scheduler_change *c)
+{
+    return c->from == NULL || c->to == NULL || !app_same_task(c->from, c->to);
+}
+
+/* Does `next` change a service that d waits for in vain, and interrupt no other? */
+static bool fixes_stalled_service(const struct scheduler *s,
+                                  const struct deployment *next,
+                                  const struct deployment *d)
+{
+    bool fixes = false;
+    for (size_t i = 0; i < next->change_count; i++) {
+        const struct scheduler_change *c = &next->changes[i];
+        const struct sched_app *a = app_get(s, c->app_id);
+        if (a == NULL || a->deployment != d) {
+            continue;
+        }
+        enum mu_stall stall = stalls_of_app(a, s->now.mono_ms);
+        bool stops = replaces_tasks(c) || c->to->instances == 0;
+        if (stall == MU_STALL_UNREADY) {
+            fixes = fixes || stops || !mu_app_same_config(c->from, c->to);
+        } else if (stall != MU_STALL_NONE && (stops || changes_restart_ms(c) != 0)) {
+            return false;
+        }
+    }
+    return fixes;
+}
+
 bool release_yields(const struct scheduler *s,
                     const struct proposal *p,
                     const struct deployment *d)
 {
-    if (release_phase(d) < MU_PHASE_AWAITS_PROMOTION && MU_ID_EMPTY(d->release.undoes) &&
-        !goal_any_crashes(s, d)) {
+    bool is_halted = release_phase(d) >= MU_PHASE_AWAITS_PROMOTION ||
+                     !MU_ID_EMPTY(d->release.undoes) || goal_any_crashes(s, d);
+    bool is_fix = fixes_stalled_service(s, p->deployment, d), is_covered = true;
+    if (!is_halted && !is_fix) {
         return false;
     }
     struct mu_map named = {0};
@@ -683,14 +722,11 @@ bool release_yields(const struct scheduler *s,
         mu_map_put(&named, p->results.v[i]->id, &named);
     }
     const struct deployment *next = p->deployment;
-    bool is_fix = false, is_covered = true;
     for (size_t i = 0; i < d->change_count; i++) {
         const char *id = d->changes[i].app_id;
         size_t k = changes_find(next->changes, next->change_count, id);
         if (k < next->change_count) {
-            const struct scheduler_change *c = &next->changes[k];
-            is_fix = is_fix || c->from == NULL || c->to == NULL ||
-                     !app_same_task(c->from, c->to);
+            is_fix = is_fix || replaces_tasks(&next->changes[k]);
         } else if (mu_map_get(&named, id) == NULL && !is_through(s, app_get(s, id))) {
             /* No deployment would finish the change of this app. */
             is_covered = false;

@@ -65,6 +65,14 @@ void changes_copy_before(struct scheduler_before *dst, const struct scheduler_be
     mu_strings_copy(&dst->done, &src->done);
 }
 
+void changes_copy_baseline(struct scheduler_baseline *dst,
+                           const struct scheduler_baseline *src)
+{
+    *dst = *src;
+    dst->ports = (struct port_set){0};
+    port_set_add_all(&dst->ports, &src->ports);
+}
+
 void changes_release(struct scheduler_change *changes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -72,6 +80,7 @@ void changes_release(struct scheduler_change *changes, size_t count)
         mu_app_unref(changes[i].to);
         mu_app_unref(changes[i].back);
         mu_strings_release(&changes[i].before.done);
+        MU_VEC_RELEASE(&changes[i].baseline.ports);
         free(changes[i].app_id);
     }
     free(changes);

@@ -25,5 +25,7 @@ int64_t changes_restart_ms(const struct scheduler_change *c);
 void changes_release(struct scheduler_change *changes, size_t count);
 void changes_copy_before(struct scheduler_before *dst,
                          const struct scheduler_before *src);
+void changes_copy_baseline(struct scheduler_baseline *dst,
+                           const struct scheduler_baseline *src);
 
 #endif

@@ -26,10 +26,12 @@ struct change_state {
     bool is_waiting;
     const struct mu_dependency *awaited;
     bool has_fault; /* see releases/faults.h */
-    /* See releases/crashes.h. has_quit: an instance has exited with 0, as it should. */
-    bool has_quit;
+    /* See releases/crashes.h. has_quit: no instance will stay up, because it exits with 0
+     * as it should, or because of is_given_up (releases/faults.h). */
+    bool has_quit, is_given_up;
     struct crash_loop crashes;
     uint64_t longest_attempt_ms;
+    uint64_t lacked_dependency_ms; /* last seen while unhealthy; monotonic; 0: never */
     /* After a failure: migration_is_possible(), and whether the automatic rollback leaves
      * this app alone. See releases/migration.h. */
     bool may_migrate, is_kept;

@@ -7,6 +7,7 @@
 #include "apps/check_left_out.h"
 #include "apps/port_check.h"
 #include "machine/apps/apps.h"
+#include "machine/health/readiness.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
 #include "machine/timers.h"
@@ -77,8 +78,14 @@ void explain_put_checks(const struct sched_app *a,
     const struct sched_task *failed = NULL;
     const struct sched_task *closed = explain_find_closed(a, with_old);
     if (closed != NULL) {
-        (void)mu_buf_printf(out, ", " PLUG_CLOSED_PORT_FORMAT " (%s)",
-                            task_rare(closed)->listeners.closed_port, closed->host->name);
+        const struct task_listeners *l = &task_rare(closed)->listeners;
+        /* Most ports are closed only because the instance has just started. */
+        bool names_flag = l->is_acceptable &&
+                          now_ms >= later_ms(closed->running_ms, READINESS_GRACE_MS);
+        (void)mu_buf_printf(
+            out, ", " PLUG_CLOSED_PORT_FORMAT " (%s%s)", l->closed_port,
+            closed->host->name,
+            names_flag ? "; if that is intended, deploy with --allow-fewer-ports" : "");
     }
     /* No version with instances has checks, so avoid the loop (announce.h). */
     if (a->checked.count == 0) {

@@ -1,13 +1,14 @@
 /* See listeners.h. */
 #include "machine/health/listeners.h"
 
-#include "apps/app_ports.h"
 #include "apps/compose_service.h"
-#include "apps/port_check.h"
+#include "containers/partners.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/rolling.h"
 #include "machine/emit.h"
+#include "machine/health/readiness.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
@@ -15,14 +16,11 @@
 #include "machine/tasks/walk.h"
 
 enum {
-    PORT_CHECK_INTERVAL_MS = 5000,
-    PORT_CHECK_TIMEOUT_MS = 1000,
-    /* See port_patience_ms(). */
-    ALONE_PATIENCE_MS = 60 * 1000,
-    TAKEOVER_PATIENCE_MS = 600 * 1000
+    TAKEOVER_PATIENCE_MS = 600 * 1000, /* see port_patience_ms() */
+    OLD_MASTER_AGAIN_MS = 5000
 };
 
-/* ---- ports ---- */
+/* ---- which instances ---- */
 
 /* In the bridge form, Docker's proxy accepts connections for a closed port too. */
 static bool is_private_service(const struct mu_app *def)
@@ -31,53 +29,30 @@ static bool is_private_service(const struct mu_app *def)
            plug_is_compose_service(def);
 }
 
-static bool has_port_checks(const struct sched_task *t)
+static bool has_watched_ports(const struct sched_task *t)
 {
-    return t->def->checks.count == 0 && is_private_service(t->def);
+    if (t->def->checks.count == 0) {
+        return is_private_service(t->def);
+    }
+    /* The ports of a shared network may belong to a service that waits for the health of
+     * this one. Without its version, the task's own checks are not known. */
+    return is_private_service(t->def) && t->def->version_ms == t->version_ms &&
+           plug_option_find(&t->def->parameters, " share-network ") == NULL;
+}
+
+/* An older leader ignores the health of a task that has additional checks. */
+static bool awaits_newer_masters(const struct scheduler *s, const struct sched_task *t)
+{
+    const char *oldest = s->commands.oldest.version;
+    return t->def->checks.count > 0 &&
+           (s->cfg.has_remote_master ||
+            (oldest[0] != '\0' && strverscmp(oldest, "0.6.0") < 0));
 }
 
 /* A change of `expose` restarts nothing, so the task's own version may be outdated. */
 static const struct mu_app *exposing_version(const struct sched_task *t)
 {
     return t->is_old || t->app->def == NULL ? t->def : t->app->def;
-}
-
-/* The container's TCP port to which gateways lead this entry's clients, or 0. */
-static uint16_t gateway_target(const struct mu_app *def, const struct mu_exposed *e)
-{
-    bool is_udp = e->protocol != NULL && strcmp(e->protocol, "udp") == 0;
-    if (is_udp || (e->host == NULL && e->public_port == 0)) {
-        return 0;
-    }
-    int index = plug_exposed_port(def, e);
-    if (index < 0) {
-        return 0;
-    }
-    const struct plug_port port = plug_port_at(def, (size_t)index);
-    return port.has_tcp ? port.container_port : 0;
-}
-
-/* The result is zeroed if the port is not probed. */
-static struct listener listener_at(const struct sched_task *t, uint16_t port)
-{
-    const struct task_listeners *l = &task_rare(t)->listeners;
-    for (size_t i = 0; i < l->probed.count; i++) {
-        if (l->probed.v[i].port == port) {
-            return l->probed.v[i];
-        }
-    }
-    return (struct listener){0};
-}
-
-static bool has_open_port(const struct sched_task *t)
-{
-    const struct task_listeners *l = &task_rare(t)->listeners;
-    for (size_t i = 0; i < l->probed.count; i++) {
-        if (l->probed.v[i].is_open) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool keeps_running(const struct sched_task *t)
@@ -91,39 +66,68 @@ static bool is_judged_by_release(const struct sched_task *t)
     return !t->is_old && release_of(t->app) != NULL;
 }
 
-/* ---- published ports that have answered ---- */
+/* ---- the ports of the ready instances ---- */
 
-static bool has_answered(const struct sched_app *a, uint16_t public_port)
+const struct port_set *listeners_former(const struct sched_app *a)
 {
-    for (size_t i = 0; i < a->listeners.answered.count; i++) {
-        if (a->listeners.answered.v[i] == public_port) {
-            return true;
+    /* The first results of an old instance may arrive after the release has begun. */
+    const struct scheduler_change *c = release_of(a);
+    return c != NULL && c->baseline.ports.count > 0 ? &c->baseline.ports
+                                                    : &a->listeners.known;
+}
+
+static bool shows_former_ports(const struct sched_task *t)
+{
+    const struct deployment *d = t->app->deployment;
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    /* A rollback must not wait for a port that only the failed version has opened. */
+    bool is_rolled_back = t->is_old && d != NULL && !MU_ID_EMPTY(d->release.undoes);
+    return keeps_running(t) && l->state == LISTENERS_READY && l->watch.is_reported &&
+           !is_judged_by_release(t) && !is_rolled_back;
+}
+
+/* Returns false if no instance shows its ports. */
+static bool find_common_ports(const struct sched_app *a, struct port_set *out)
+{
+    bool is_first = true;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (!shows_former_ports(t)) {
+            continue;
         }
-    }
-    return false;
-}
-
-/* 0: def does not publish this TCP port. */
-static uint16_t published_target(const struct mu_app *def, uint16_t public_port)
-{
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        const struct mu_exposed *e = &def->exposed[i];
-        if (e->public_port == public_port && gateway_target(def, e) != 0) {
-            return gateway_target(def, e);
+        const struct port_watch *w = &task_rare(t)->listeners.watch;
+        struct port_set open = {0};
+        port_watch_add_open(w, &open);
+        /* Until its listing is there, the agent cannot say that a port is closed. */
+        if (w->listing != LISTING_WORKS) {
+            port_set_add_all(&open, &a->listeners.known);
         }
+        for (size_t i = open.count; w->listing == LISTING_FAILS && i-- > 0;) {
+            if (port_watch_says_closed(w, open.v[i])) {
+                MU_VEC_REMOVE(&open, i);
+            }
+        }
+        readiness_keep_telling(t->def, &open);
+        if (is_first) {
+            port_set_add_all(out, &open);
+        }
+        port_set_intersect(out, &open);
+        is_first = false;
+        MU_VEC_RELEASE(&open);
     }
-    return 0;
+    return !is_first;
 }
 
-/* While a deployment runs, its rollback may publish a dropped port again. */
-static bool is_worth_remembering(const struct sched_app *a, uint16_t public_port)
+static void learn_ports(struct scheduler *s, struct sched_app *a)
 {
-    return a->deployment != NULL || published_target(a->def, public_port) != 0;
-}
-
-/* The record of each task has a copy of the list. */
-static void store_answered(struct scheduler *s, struct sched_app *a)
-{
+    struct port_set common = {0};
+    if (!find_common_ports(a, &common) || port_set_equal(&common, &a->listeners.known)) {
+        MU_VEC_RELEASE(&common);
+        return;
+    }
+    MU_VEC_RELEASE(&a->listeners.known);
+    a->listeners.known = common;
+    /* The record of each task has a copy of the list. */
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (t->phase == TASK_LAUNCHED) {
@@ -132,122 +136,148 @@ static void store_answered(struct scheduler *s, struct sched_app *a)
     }
 }
 
-static void learn_answered(struct scheduler *s, const struct sched_task *t)
+/* ---- the other instances ---- */
+
+/* The instances that visitors can use. */
+struct servers {
+    uint32_t old, current;
+};
+
+static struct servers count_servers(const struct sched_app *a)
 {
-    struct sched_app *a = t->app;
-    /* A rollback must not wait for a port that only the failed version has opened. */
-    bool is_rolled_back =
-        t->is_old && a->deployment != NULL && !MU_ID_EMPTY(a->deployment->release.undoes);
-    if (is_judged_by_release(t) || is_rolled_back) {
-        return;
-    }
-    const struct mu_app *def = exposing_version(t);
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        const struct mu_exposed *e = &def->exposed[i];
-        if (e->public_port != 0 && !has_answered(a, e->public_port) &&
-            listener_at(t, gateway_target(def, e)).is_open &&
-            is_worth_remembering(a, e->public_port)) {
-            MU_VEC_PUSH(&a->listeners.answered, e->public_port);
-            emit_log(s, MU_INFO, "a published port answers: app=%s port=%u", a->id,
-                     e->public_port);
-            store_answered(s, a);
+    struct servers n = {0};
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        const struct task_listeners *l = &task_rare(t)->listeners;
+        /* After a failover, an instance counts until its agent has reported. */
+        bool is_deaf = l->watch.listing == LISTING_WORKS && l->listening_ms == 0;
+        if (keeps_running(t) && l->state == LISTENERS_READY && !is_deaf &&
+            t->verdict.health != HEALTH_BAD) {
+            *(t->is_old ? &n.old : &n.current) += 1;
         }
     }
+    return n;
 }
 
-static void forget_unpublished(struct scheduler *s, struct sched_app *a)
+static bool starts_first(const struct sched_app *a, const struct scheduler_change *c)
 {
-    for (size_t i = a->listeners.answered.count; i-- > 0;) {
-        if (!is_worth_remembering(a, a->listeners.answered.v[i])) {
-            MU_VEC_REMOVE(&a->listeners.answered, i);
-            store_answered(s, a);
-        }
-    }
-}
-
-/* t serves without some ports, such as that of a debugger. So its successors may too. */
-static void forget_closed(struct scheduler *s, const struct sched_task *t)
-{
-    struct sched_app *a = t->app;
-    for (size_t i = a->listeners.answered.count; i-- > 0;) {
-        uint16_t port = published_target(exposing_version(t), a->listeners.answered.v[i]);
-        if (port != 0 && !listener_at(t, port).is_open) {
-            MU_VEC_REMOVE(&a->listeners.answered, i);
-            store_answered(s, a);
-        }
-    }
-}
-
-/* ---- readiness ---- */
-
-/* The first required port that t has not opened, or 0. */
-static uint16_t find_closed_port(const struct sched_task *t, bool only_domains)
-{
-    const struct mu_app *def = exposing_version(t);
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        const struct mu_exposed *e = &def->exposed[i];
-        if (e->host == NULL && (only_domains || !has_answered(t->app, e->public_port))) {
-            continue;
-        }
-        uint16_t port = gateway_target(def, e);
-        if (port != 0 && !listener_at(t, port).is_open) {
-            return port;
-        }
-    }
-    return 0;
+    struct rolling_limits l;
+    rolling_limits(c->to->instances, &c->to->upgrade, app_is_tied(c->to),
+                   c->to->instances, &l);
+    return l.max_capacity > c->to->instances ||
+           (release_canaries(c) > 0 && !app_is_tied(a->def));
 }
 
 /* How long t may run with this port closed until the scheduler stops waiting for it. A
  * release has a deadline. A rollback, a scaling or a drain has none, and its version may
  * never open the port. */
-static uint64_t port_patience_ms(const struct sched_task *t, uint16_t port)
+static uint64_t
+port_patience_ms(const struct sched_task *t, struct servers others, uint16_t port)
 {
-    if (is_judged_by_release(t)) {
+    const struct sched_app *a = t->app;
+    /* The port works for another instance, so t must not take its place. */
+    bool works = others.current > 0 && port_set_has(&a->listeners.known, port);
+    if (is_judged_by_release(t) || works ||
+        (t->is_old && others.old + others.current > 0)) {
         return MU_NEVER_MS;
     }
-    uint64_t patience_ms = ALONE_PATIENCE_MS;
-    TASK_WALK(walk, t->app);
-    for (const struct sched_task *other; (other = task_walk_next(&walk)) != NULL;) {
-        if (other == t || !keeps_running(other)) {
-            continue;
-        }
-        /* The port works for the other instance, so t must not take its place. */
-        if (other->is_old == t->is_old && listener_at(other, port).is_open) {
-            return MU_NEVER_MS;
-        }
-        bool serves = task_rare(other)->listeners.state == LISTENERS_READY &&
-                      (has_open_port(other) || other->verdict.health == HEALTH_GOOD);
-        if (!serves || (!t->is_old && !other->is_old)) {
-            continue;
-        }
-        /* Only a deployment may replace a version that serves. */
-        if (t->is_old || t->app->deployment == NULL) {
-            return MU_NEVER_MS;
-        }
-        patience_ms = TAKEOVER_PATIENCE_MS;
+    if (others.old == 0) {
+        return READINESS_PATIENCE_MS;
     }
-    return patience_ms;
+    /* Only a deployment may replace a version that serves. */
+    return a->deployment != NULL ? TAKEOVER_PATIENCE_MS : MU_NEVER_MS;
+}
+
+/* ---- one instance ---- */
+
+static struct readiness judge_ports(const struct scheduler *s,
+                                    const struct sched_task *t,
+                                    const struct port_set *open,
+                                    struct servers others)
+{
+    const struct sched_app *a = t->app;
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    const struct scheduler_change *c =
+        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
+    const struct mu_app *old = c != NULL ? release_old_version(c) : NULL;
+    struct readiness_facts f = {
+        .def = exposing_version(t),
+        .former_def = old != NULL ? old : exposing_version(t),
+        .former = listeners_former(a),
+        .open = open,
+        .has_open_udp = l->watch.lists_udp,
+        .is_blind = l->watch.listing == LISTING_FAILS,
+        .is_covered = others.old + others.current > 0,
+        .running_ms = s->now.mono_ms - t->running_ms,
+        .listening_ms = l->listening_ms != 0 ? s->now.mono_ms - l->listening_ms : 0};
+    if (c != NULL && is_judged_by_release(t)) {
+        f.is_release = true;
+        f.is_covered = others.old > 0 && starts_first(a, c);
+        f.has_served = c->baseline.has_served;
+        f.allows_fewer_ports = c->baseline.allows_fewer_ports;
+    }
+    return readiness_judge(&f);
 }
 
 static enum listeners_state next_listeners_state(const struct scheduler *s,
                                                  const struct sched_task *t,
-                                                 uint16_t closed)
+                                                 struct readiness r,
+                                                 struct servers others)
 {
-    if (closed == 0) {
+    if (r.verdict == READINESS_READY) {
         return LISTENERS_READY;
     }
-    /* The first comparison spares the walk over the other tasks. */
-    uint64_t age_ms = s->now.mono_ms - t->running_ms;
-    if (age_ms < ALONE_PATIENCE_MS || age_ms < port_patience_ms(t, closed)) {
+    if (s->now.mono_ms - t->running_ms < port_patience_ms(t, others, r.port)) {
         return LISTENERS_AWAITED;
     }
-    if (has_open_port(t)) {
+    if (task_rare(t)->listeners.listening_ms != 0) {
         return LISTENERS_READY;
     }
     /* At other times, an instance that is up would pass its version off as working. */
     bool is_waited_for =
         t->app->deployment != NULL || t->app->tally.leaving[CLASS_UP] > 0;
     return is_waited_for ? LISTENERS_EXCUSED : LISTENERS_AWAITED;
+}
+
+static void mark_dropped_port(struct sched_app *a, uint16_t port)
+{
+    struct release *r = &a->releases.v[a->releases.count - 1];
+    r->has_unstored_marks |= r->marks.dropped_port != port;
+    r->marks.dropped_port = port;
+}
+
+static void judge_awaited(struct scheduler *s,
+                          struct sched_task *t,
+                          const struct port_set *open,
+                          struct servers others)
+{
+    struct task_listeners *l = &task_edit_rare(t)->listeners;
+    const struct readiness r = judge_ports(s, t, open, others);
+    enum listeners_state next = next_listeners_state(s, t, r, others);
+    bool held_traffic = listeners_hold_traffic(l);
+    l->closed_port = next != LISTENERS_READY ? r.port : 0;
+    l->is_acceptable = r.verdict == READINESS_LACKS_FORMER && is_judged_by_release(t);
+    l->is_in_grace = r.verdict == READINESS_IN_GRACE;
+    /* Holding the traffic back would protect nobody. */
+    l->serves_early |= l->listening_ms != 0 && others.old + others.current == 0;
+    bool has_changed = next != l->state;
+    if (has_changed) {
+        l->state = next;
+        l->ready_ms = s->now.mono_ms;
+        t->verdict = listeners_verdict(t);
+        task_touch(s, t);
+    }
+    if (has_changed && next != LISTENERS_AWAITED && r.port != 0) {
+        emit_log(s, MU_WARN, "stopped waiting for a closed port: task=%s port=%u", t->id,
+                 r.port);
+        if (is_judged_by_release(t)) {
+            mark_dropped_port(t->app, r.port);
+        }
+    }
+    if (next == LISTENERS_READY || held_traffic != listeners_hold_traffic(l)) {
+        store_task(s, t, false);
+        emit_instance_event(s, t);
+    }
 }
 
 static bool has_unproved_version(const struct sched_app *a)
@@ -262,44 +292,61 @@ static bool has_unproved_version(const struct sched_app *a)
 
 /* A ready instance keeps its traffic if the port of a domain is closed. But users must
  * learn of that, and a repeated release must not pass with such an instance. */
-static void judge_domains(struct scheduler *s, struct sched_task *t)
+static void
+judge_ready(struct scheduler *s, struct sched_task *t, const struct port_set *open)
 {
+    struct sched_app *a = t->app;
     struct task_listeners *l = &task_edit_rare(t)->listeners;
-    uint16_t port = find_closed_port(t, true);
-    l->closed_port = listener_at(t, port).is_known ? port : 0;
-    bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(t->app);
+    uint16_t port = readiness_closed_domain(exposing_version(t), open);
+    l->closed_port = port_watch_says_closed(&l->watch, port) ? port : 0;
+    l->is_acceptable = l->is_in_grace = false;
+    bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(a);
     if (blocks != l->blocks_release) {
         l->blocks_release = blocks;
         t->verdict = listeners_verdict(t);
         task_touch(s, t);
     }
+    if (!t->is_old && a->releases.count > 0 &&
+        port_set_has(open, a->releases.v[a->releases.count - 1].marks.dropped_port)) {
+        mark_dropped_port(a, 0);
+    }
 }
 
-static void judge_listeners(struct scheduler *s, struct sched_task *t)
+/* Returns when to look again. */
+static uint64_t
+settle_listeners_of(struct scheduler *s, struct sched_task *t, struct servers others)
 {
     struct task_listeners *l = &task_edit_rare(t)->listeners;
+    struct port_set open = {0};
+    port_watch_add_opened(&l->watch, &open);
     if (l->state == LISTENERS_READY) {
-        judge_domains(s, t);
-        return;
+        judge_ready(s, t, &open);
+    } else {
+        judge_awaited(s, t, &open, others);
     }
-    l->closed_port = find_closed_port(t, false);
-    enum listeners_state next = next_listeners_state(s, t, l->closed_port);
-    if (next == l->state) {
-        return;
-    }
-    l->state = next;
-    t->verdict = listeners_verdict(t);
-    task_touch(s, t);
-    if (next != LISTENERS_AWAITED && l->closed_port != 0) {
-        emit_log(s, MU_WARN, "stopped waiting for a closed port: task=%s port=%u", t->id,
-                 l->closed_port);
-    }
-    if (next == LISTENERS_READY) {
-        forget_closed(s, t);
-        store_task(s, t, false);
-        emit_instance_event(s, t);
-    }
+    MU_VEC_RELEASE(&open);
+    bool is_awaited = l->state != LISTENERS_READY;
+    uint64_t again_ms = port_watch_ask(s, t, is_awaited);
+    uint64_t grace_end_ms = later_ms(l->listening_ms, READINESS_GRACE_MS);
+    return is_awaited && l->listening_ms != 0 && grace_end_ms > s->now.mono_ms
+               ? sooner_ms(again_ms, grace_end_ms)
+               : again_ms;
 }
+
+static void note_listening(const struct scheduler *s, struct sched_task *t)
+{
+    struct task_listeners *l = &task_edit_rare(t)->listeners;
+    struct port_set open = {0};
+    port_watch_add_opened(&l->watch, &open);
+    if (open.count == 0 && !l->watch.lists_udp) {
+        l->listening_ms = 0;
+    } else if (l->listening_ms == 0) {
+        l->listening_ms = s->now.mono_ms;
+    }
+    MU_VEC_RELEASE(&open);
+}
+
+/* ---- the app ---- */
 
 struct verdict listeners_verdict(const struct sched_task *t)
 {
@@ -308,85 +355,35 @@ struct verdict listeners_verdict(const struct sched_task *t)
     return v;
 }
 
-void listeners_begin(struct sched_task *t)
+void listeners_begin(const struct scheduler *s, struct sched_task *t)
 {
-    if (has_port_checks(t) && find_closed_port(t, false) != 0) {
+    static const struct port_set none;
+    if (has_watched_ports(t) && !awaits_newer_masters(s, t) &&
+        (listeners_former(t->app)->count > 0 ||
+         readiness_closed_domain(exposing_version(t), &none) != 0)) {
         task_edit_rare(t)->listeners.state = LISTENERS_AWAITED;
     }
 }
 
-/* ---- the agent's checks ---- */
-
-static void add_probed_ports(struct sched_task *t, const struct mu_app *def)
-{
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        const struct listener fresh = {.port = gateway_target(def, &def->exposed[i])};
-        if (fresh.port != 0 && listener_at(t, fresh.port).port == 0) {
-            struct task_listeners *l = &task_edit_rare(t)->listeners;
-            MU_VEC_PUSH(&l->probed, fresh);
-            l->ask_ms = 0;
-            l->is_reported = false;
-        }
-    }
-}
-
-/* The agent keeps the checks that it has already, and responds with all results. */
-static void send_port_checks(struct scheduler *s, const struct sched_task *t)
-{
-    const struct task_listeners *l = &task_rare(t)->listeners;
-    struct mu_msg m;
-    mu_msg_init(&m, MU_MSG_SET_CHECKS);
-    m.agent_id = t->agent->id;
-    m.task_id = task_id_of(t);
-    for (size_t i = 0; i < l->probed.count; i++) {
-        /* Like a gateway, the check connects from outside the container. So a listener on
-         * 127.0.0.1 does not count. */
-        *mu_checks_add(&m.checks) =
-            (struct mu_check){.purpose = MU_CHECK_GENERAL,
-                              .protocol = MU_CHECK_TCP,
-                              .name = mu_xstrdup(PLUG_PORT_CHECK_NAME),
-                              .has_port = true,
-                              .port = l->probed.v[i].port,
-                              .interval_ms = PORT_CHECK_INTERVAL_MS,
-                              .timeout_ms = PORT_CHECK_TIMEOUT_MS};
-    }
-    emit_send(s, &m);
-}
-
 /* Returns when to look again. */
-static uint64_t ask_for_results(struct scheduler *s, struct sched_task *t)
+static uint64_t watch_ports(struct scheduler *s, struct sched_app *a)
 {
-    struct task_listeners *l = &task_edit_rare(t)->listeners;
-    /* An agent of version 0.4.0 reports a success only once, and the report can get lost.
-     * So the scheduler keeps asking until the instance is ready. */
-    if (l->is_reported && l->state == LISTENERS_READY) {
-        return MU_NEVER_MS;
-    }
-    if (l->ask_ms <= s->now.mono_ms) {
-        l->ask_ms = later_ms(s->now.mono_ms, PORT_CHECK_INTERVAL_MS);
-        if (s->link == LINK_SUBSCRIBED) {
-            send_port_checks(s, t);
+    uint64_t again_ms = MU_NEVER_MS;
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        const struct task_listeners *l = &task_rare(t)->listeners;
+        bool is_bound = l->watch.is_begun || l->state != LISTENERS_READY;
+        if (!keeps_running(t) || !(is_bound || has_watched_ports(t))) {
+            continue;
         }
+        if (!is_bound && awaits_newer_masters(s, t)) {
+            again_ms = later_ms(s->now.mono_ms, OLD_MASTER_AGAIN_MS);
+            continue;
+        }
+        port_watch_begin(t, exposing_version(t));
+        note_listening(s, t);
     }
-    return l->ask_ms;
-}
-
-void listeners_take(struct scheduler *s,
-                    struct sched_task *t,
-                    const struct mu_check_results *results)
-{
-    size_t count = task_rare(t)->listeners.probed.count;
-    if (count == 0 || results == NULL || results->count != count) {
-        return;
-    }
-    struct task_listeners *l = &task_edit_rare(t)->listeners;
-    for (size_t i = 0; i < count; i++) {
-        l->probed.v[i].is_known = results->v[i].is_known;
-        /* An agent of version 0.4.0 continues the check after its first success. */
-        l->probed.v[i].is_open = results->v[i].first_success_ms != 0;
-    }
-    l->is_reported = l->ask_ms != 0;
-    app_mark_dirty(s, t->app);
+    return again_ms;
 }
 
 void listeners_settle(struct scheduler *s, struct sched_app *a)
@@ -394,26 +391,15 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
     if (!is_private_service(a->def)) {
         return;
     }
-    forget_unpublished(s, a);
-    uint64_t again_ms = MU_NEVER_MS;
+    uint64_t again_ms = watch_ports(s, a);
+    const struct servers others = count_servers(a);
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
-        if (!keeps_running(t) || !has_port_checks(t)) {
-            continue;
-        }
-        /* The task's own version comes first, so that each leader has the same order. */
-        add_probed_ports(t, t->def);
-        add_probed_ports(t, exposing_version(t));
-        if (!t->confirmed) {
-            continue;
-        }
-        learn_answered(s, t);
-        judge_listeners(s, t);
-        if (task_rare(t)->listeners.probed.count > 0) {
-            uint64_t at_ms = ask_for_results(s, t);
-            again_ms = at_ms < again_ms ? at_ms : again_ms;
+        if (keeps_running(t) && t->confirmed && task_rare(t)->listeners.watch.is_begun) {
+            again_ms = sooner_ms(again_ms, settle_listeners_of(s, t, others));
         }
     }
+    learn_ports(s, a);
     timer_set(s, &a->listeners.timer, again_ms);
 }
 
@@ -421,12 +407,18 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
 
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r)
 {
+    struct port_set *known = &t->app->listeners.known;
+    port_set_add_all(known, &r->known_ports);
+    /* A leader before 0.6.0 has stored the published ports that answered. */
+    for (size_t i = 0; i < t->def->exposed_count; i++) {
+        const struct mu_exposed *e = &t->def->exposed[i];
+        uint16_t port = readiness_gateway_target(t->def, e);
+        if (port != 0 && port_set_has(&r->answered, e->public_port)) {
+            port_set_add(known, port);
+        }
+    }
     if (r->awaits_ports) {
         task_edit_rare(t)->listeners.state = LISTENERS_AWAITED;
-    }
-    for (size_t i = 0; i < r->answered_count; i++) {
-        if (!has_answered(t->app, r->answered[i])) {
-            MU_VEC_PUSH(&t->app->listeners.answered, r->answered[i]);
-        }
+        task_edit_rare(t)->listeners.serves_early = r->serves_early;
     }
 }

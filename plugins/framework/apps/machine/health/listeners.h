@@ -1,17 +1,13 @@
-/* Decides when an instance of a Compose service without checks is ready: when it accepts
- * connections on its required ports. These are the ports of its domains, and the targets
- * of the published ports that have answered before.
+/* Applies the rule of readiness.h to the instances of a Compose service: an instance
+ * counts as up, and gets traffic, only when it has opened its ports.
  *
- * The agent only observes the ports (apps/port_check.h). It gets those checks with
- * SET_CHECKS while the task runs, so they are no part of a definition, and a change of
- * them restarts nothing. lib/probe/README.md describes the whole mechanism. */
+ * The app remembers the ports that all its ready instances have open. They are the former
+ * ports of each later instance. A release has its own copy (releases/baseline.h). */
 #ifndef MU_APPS_MACHINE_HEALTH_LISTENERS_H
 #define MU_APPS_MACHINE_HEALTH_LISTENERS_H
 
-#include <muster/task.h>
-
-#include "base/vec.h"
 #include "domain/app/verdict.h"
+#include "machine/health/port_watch.h"
 #include "machine/timers.h"
 
 struct sched_app;
@@ -28,24 +24,21 @@ enum listeners_state {
     LISTENERS_EXCUSED
 };
 
-struct listener {
-    uint16_t port; /* of the container */
-    bool is_known, is_open;
-};
-
+/* Times are monotonic, and 0 if the event has not happened under this leader. */
 struct task_listeners {
-    /* In the order of the agent's checks. The list only grows, so that a result which is
-     * on its way keeps its meaning. */
-    MU_VEC(struct listener) probed;
+    struct port_watch watch;
     enum listeners_state state;
     uint16_t closed_port; /* the port to name to users; 0: none */
-    uint64_t ask_ms;      /* when to send SET_CHECKS; monotonic */
-    bool is_reported;     /* the agent has responded with a result for each port */
-    bool blocks_release;  /* despite LISTENERS_READY, because of closed_port */
+    bool is_acceptable;   /* --allow-fewer-ports would end the wait for closed_port */
+    bool is_in_grace;     /* that wait ends by itself */
+    /* It gets traffic before it is ready, because no other instance served. Final. */
+    bool serves_early;
+    bool blocks_release; /* despite LISTENERS_READY, because of closed_port */
+    uint64_t listening_ms, ready_ms;
 };
 
 struct app_listeners {
-    MU_VEC(uint16_t) answered; /* published ports, by their numbers on the gateways */
+    struct port_set known;
     struct sched_timer timer;
 };
 
@@ -54,16 +47,20 @@ static inline bool listeners_are_awaited(const struct task_listeners *l)
     return l->state == LISTENERS_AWAITED || l->blocks_release;
 }
 
+static inline bool listeners_hold_traffic(const struct task_listeners *l)
+{
+    return l->state != LISTENERS_READY && !l->serves_early;
+}
+
 /* Call this for a new task, before its record is made. */
-void listeners_begin(struct sched_task *t);
-/* Take the results of an update of t. `results` may be NULL. */
-void listeners_take(struct scheduler *s,
-                    struct sched_task *t,
-                    const struct mu_check_results *results);
+void listeners_begin(const struct scheduler *s, struct sched_task *t);
 /* Update the state of the app's tasks. Call this before the app's goal is pursued. */
 void listeners_settle(struct scheduler *s, struct sched_app *a);
 /* Judge t by the results of its checks and by its ports. */
 struct verdict listeners_verdict(const struct sched_task *t);
+/* The ports that a new instance of the app is compared with. */
+const struct port_set *listeners_former(const struct sched_app *a);
+/* Call this when t has its definition. */
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r);
 
 #endif

@@ -8,9 +8,8 @@
 #include "base/alloc.h"
 #include "domain/app/verdict.h"
 #include "launch/env.h"
-#include "launch/ports.h"
-#include "launch/task_info.h"
 #include "machine/emit.h"
+#include "machine/health/own_checks.h"
 #include "machine/health/replacements.h"
 #include "machine/machine.h"
 #include "machine/states.h"
@@ -137,21 +136,17 @@ bool results_take(struct scheduler *s,
                   const struct mu_check_results *results,
                   bool is_first)
 {
-    /* If the definition has no checks, the results are those of the port checks. */
-    if (t->def->checks.count == 0) {
-        listeners_take(s, t, results);
-        results = NULL;
-    }
-    bool is_known = results != NULL && results->count > 0;
+    const struct mu_check_results own = port_watch_take(s, t, results);
+    bool is_known = own.count > 0;
     /* Ignore the results if the task does not run, or if they do not match the checks in
      * t->def. */
-    if (t->state != MU_TASK_RUNNING || (is_known && !fits(t, results))) {
+    if (t->state != MU_TASK_RUNNING || (is_known && !fits(t, &own))) {
         return false;
     }
     t->is_unchecked = !is_known && t->def->checks.count > 0;
     struct mu_check_results now = {0};
     if (is_known) {
-        mu_check_results_copy(&now, results);
+        mu_check_results_copy(&now, &own);
     } else if (t->is_unchecked && s->cfg.has_remote_master &&
                t->def->version_ms == t->version_ms) {
         /* Begin with the results that are known, so that an instance stays healthy after
@@ -196,19 +191,6 @@ void results_restore(struct sched_task *t)
 
 /* ---- tasks without their checks ---- */
 
-/* The host ports of t, one for each port that its definition has. */
-static uint16_t *expand_ports(const struct sched_task *t, size_t count)
-{
-    uint16_t *out = mu_xcalloc(count, sizeof(*out));
-    size_t used = 0;
-    for (size_t i = 0; i < count && used < t->port_count; i++) {
-        bool has_one =
-            t->def->network_mode == MU_APP_NET_HOST || t->def->mappings[i].has_host_port;
-        out[i] = has_one ? task_ports(t)[used++] : 0;
-    }
-    return out;
-}
-
 void results_ask(struct scheduler *s,
                  struct sched_task *t,
                  const struct mu_task_status *status)
@@ -230,13 +212,10 @@ void results_ask(struct scheduler *s,
     mu_msg_init(&m, MU_MSG_SET_CHECKS);
     m.agent_id = t->agent->id;
     m.task_id = task_id_of(t);
-    size_t port_count = ports_defined(t->def);
-    mu_auto_free uint16_t *host_ports = expand_ports(t, port_count);
-    const struct task_place place = {
-        .app = t->def, .host_ports = host_ports, .port_count = port_count};
-    task_checks_build(&place, &m.checks);
+    own_checks_build(t, &m.checks);
     mu_check_results_copy(&m.results, &t->results);
     if (s->cfg.has_remote_master) {
+        mu_auto_free uint16_t *host_ports = own_checks_host_ports(t);
         on_mesos_keep_own(t->def, host_ports, &m);
     }
     mu_msg_add_status(&m, status);

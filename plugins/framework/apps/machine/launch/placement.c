@@ -232,7 +232,7 @@ static struct sched_task *make_task(struct scheduler *s,
         task_edit_rare(t)->partner = mu_xstrdup(partner != NULL ? partner->id : "");
     }
     t->is_of_this_leader = true;
-    listeners_begin(t);
+    listeners_begin(s, t);
     if (t->def->pod != NULL) {
         containers_create(&t->containers, t->def->pod, s->now.wall_ms);
     }

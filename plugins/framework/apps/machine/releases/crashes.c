@@ -6,6 +6,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
+#include "machine/releases/baseline.h"
 #include "machine/releases/faults.h"
 #include "machine/releases/probation.h"
 #include "machine/tasks/failures.h"
@@ -14,14 +15,24 @@
 /* After a crash, an instance must outlast twice the longest attempt by this much. */
 #define CRASH_MARGIN_MS 5000u
 
-bool crashes_must_keep_running(const struct mu_app *def)
+static bool has_listened(const struct sched_app *a)
+{
+    const struct scheduler_change *c = release_of(a);
+    if (c == NULL) {
+        return a->probation.is_open && a->probation.was_server;
+    }
+    return listeners_former(a)->count > 0 && !c->baseline.allows_fewer_ports &&
+           !c->baseline.has_served;
+}
+
+bool crashes_must_keep_running(const struct sched_app *a, const struct mu_app *def)
 {
     for (size_t i = 0; i < def->exposed_count; i++) {
         if (def->exposed[i].host != NULL || def->exposed[i].public_port != 0) {
             return plug_is_compose_service(def);
         }
     }
-    return false;
+    return has_listened(a);
 }
 
 static bool is_first_start(const struct scheduler_change *c)
@@ -63,6 +74,18 @@ static bool is_peer_starting(const struct scheduler *s, const struct sched_app *
     return false;
 }
 
+bool crashes_lack_dependency(const struct scheduler *s, const struct sched_app *a)
+{
+    for (size_t i = 0; i < a->def->dependencies.count; i++) {
+        const struct sched_app *other = app_get(s, a->def->dependencies.v[i]);
+        if (other != NULL && other->deployment == a->deployment &&
+            is_starting(other, a->def, s->now.mono_ms)) {
+            return true;
+        }
+    }
+    return probation_misses_dependency(s, a);
+}
+
 /* The service exits with 0 and starts again. If that is how it works, it has reached its
  * goal. An app of Marathon's API shows that by not having stayed up before either. */
 static void note_quit(const struct sched_task *t)
@@ -101,8 +124,11 @@ static bool take_crash(const struct scheduler *s, const struct sched_task *t)
         return !a->def->may_end_at_start;
     }
     struct change_state *st = &a->deployment->states[a->change];
+    if (st->is_given_up) {
+        return false;
+    }
     restart_watch(st, t->running_ms != 0 ? s->now.mono_ms - t->running_ms : 0);
-    if (is_peer_starting(s, a)) {
+    if (is_peer_starting(s, a) || probation_misses_dependency(s, a)) {
         return false;
     }
     /* Docker Compose would not start this service again, so it cannot rely on that. */
@@ -110,7 +136,7 @@ static bool take_crash(const struct scheduler *s, const struct sched_task *t)
         return true;
     }
     crash_loop_add(&st->crashes, t, s->now.mono_ms);
-    return st->crashes.is_looping && !is_first_start(c);
+    return st->crashes.is_looping && (!is_first_start(c) || baseline_is_tolerated(a));
 }
 
 void crashes_note_exit(struct scheduler *s,
@@ -127,7 +153,7 @@ void crashes_note_exit(struct scheduler *s,
         return;
     }
     if (state == MU_TASK_FINISHED && def->may_end_at_start) {
-        if (!crashes_must_keep_running(def)) {
+        if (!crashes_must_keep_running(t->app, def)) {
             note_quit(t);
             return;
         }
@@ -149,7 +175,7 @@ static bool has_lost_instance(const struct sched_app *a, const struct scheduler_
         return false;
     }
     return failure_given_up(a) > 0 ||
-           (crashes_must_keep_running(a->def) && !is_first_start(c));
+           (crashes_must_keep_running(a, a->def) && !is_first_start(c));
 }
 
 void crashes_judge(struct scheduler *s, struct sched_app *a)
@@ -164,6 +190,9 @@ void crashes_judge(struct scheduler *s, struct sched_app *a)
         return;
     }
     st->has_fault = false;
+    if (release_gives_up(s, a)) {
+        return;
+    }
     mu_auto_free char *reason = mu_xasprintf("A new instance on %s has failed: %s.",
                                              a->failure->host, a->failure->message);
     release_fail_by_last_failure(s, a, reason);
@@ -171,7 +200,8 @@ void crashes_judge(struct scheduler *s, struct sched_app *a)
 
 uint64_t crashes_watch_ms(const struct sched_app *a)
 {
-    if (!plug_is_compose_service(a->def) || failure_tolerated(a) == NULL) {
+    if (!plug_is_compose_service(a->def) || failure_tolerated(a) == NULL ||
+        a->deployment->states[a->change].is_given_up) {
         return 0;
     }
     /* A busy host can stretch an attempt that is going to crash like the others. */

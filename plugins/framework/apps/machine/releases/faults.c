@@ -6,7 +6,9 @@
 #include "base/alloc.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
+#include "machine/emit.h"
 #include "machine/machine.h"
+#include "machine/releases/baseline.h"
 #include "machine/releases/migration.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/tasks.h"
@@ -103,6 +105,24 @@ bool release_defers_faults(const struct deployment *d, size_t change)
     return false;
 }
 
+bool release_gives_up(struct scheduler *s, struct sched_app *a)
+{
+    if (!baseline_is_tolerated(a) || release_is_early(a) ||
+        a->deployment->release.halt != HALT_NONE) {
+        return false;
+    }
+    struct change_state *st = &a->deployment->states[a->change];
+    if (!st->is_given_up) {
+        emit_log(s, MU_WARN, "a service stays broken, and its release goes on: app=%s",
+                 a->id);
+        st->is_given_up = st->has_quit = true;
+        st->watch.least_ms = 0;
+        probation_mark_unready(a, true);
+        deployment_mark_apps_dirty(s, a->deployment);
+    }
+    return true;
+}
+
 void release_on_fault(struct scheduler *s,
                       const struct sched_task *t,
                       const char *task_id,
@@ -121,7 +141,7 @@ void release_on_fault(struct scheduler *s,
     if (d->states[t->app->change].step > d->current && t->version_ms < d->version_ms) {
         return;
     }
-    if (c->former == FORMER_ENDED && !t->never_ran) {
+    if (!t->never_ran && (c->former == FORMER_ENDED || release_gives_up(s, t->app))) {
         return;
     }
     if (release_defers_faults(d, t->app->change) && t->app->failure != NULL) {

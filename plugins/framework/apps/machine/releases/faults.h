@@ -36,6 +36,9 @@ void release_on_fault(struct scheduler *s,
                       const char *task_id,
                       const char *what,
                       const char *cause);
+/* The app's new instances do not work. If that must not fail the release
+ * (baseline_is_tolerated()), stop waiting for them and return true. */
+bool release_gives_up(struct scheduler *s, struct sched_app *a);
 /* A download for the new version has advanced. The next report comes within next_ms. */
 void release_progress(const struct scheduler *s, struct sched_app *a, uint64_t next_ms);
 /* A deployment that only creates apps has nothing to roll back. So the crash of one app

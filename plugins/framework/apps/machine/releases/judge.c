@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "containers/images/pins.h"
 #include "domain/app/app.h"
@@ -113,6 +114,12 @@ static uint64_t judge_health(struct scheduler *s, struct sched_app *a)
     if (migration_blocks_rollback(a)) {
         return again_ms;
     }
+    /* A check often fails with the database. No event says that it is back. */
+    uint64_t *lacked_ms = &a->deployment->states[a->change].lacked_dependency_ms;
+    if (plug_is_compose_service(a->def) && crashes_lack_dependency(s, a)) {
+        *lacked_ms = s->now.mono_ms;
+        return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
+    }
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
         if (!t->is_counted || !t->verdict.is_failing ||
@@ -121,6 +128,12 @@ static uint64_t judge_health(struct scheduler *s, struct sched_app *a)
         }
         const char *cause = t->results.v[t->verdict.failed].cause;
         uint64_t end_ms = excuses_end_ms(t);
+        /* The check gets one more attempt with its dependency. */
+        if (*lacked_ms != 0) {
+            const struct mu_check *check = &t->def->checks.v[t->verdict.failed];
+            end_ms = later_ms(later_ms(*lacked_ms, JUDGE_AGAIN_MS),
+                              later_ms(check->interval_ms, check->timeout_ms));
+        }
         if (end_ms <= s->now.mono_ms) {
             release_on_fault(s, t, NULL, "was unhealthy", cause != NULL ? cause : "");
         } else if (end_ms < again_ms) {
@@ -192,6 +205,11 @@ static uint64_t keep_deadline(struct scheduler *s,
     }
     if (s->now.mono_ms < end_ms) {
         return end_ms;
+    }
+    /* If the deployment still waits afterwards, the new instances are not the reason. */
+    if (!a->deployment->states[a->change].is_given_up && release_gives_up(s, a)) {
+        release_progress(s, a, 0);
+        return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
     }
     fail_overdue(s, a);
     return MU_NEVER_MS;

@@ -5,7 +5,9 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
+#include "machine/deployments/deployments.h"
 #include "machine/machine.h"
+#include "machine/releases/baseline.h"
 #include "machine/releases/before.h"
 #include "machine/releases/migration.h"
 #include "machine/releases/release.h"
@@ -72,6 +74,24 @@ static bool has_passed_before(const struct sched_app *a)
     return false;
 }
 
+void probation_mark_unready(struct sched_app *a, bool is_unready)
+{
+    struct release *r = &a->releases.v[a->releases.count - 1];
+    r->has_unstored_marks |= r->marks.ended_unready != is_unready;
+    r->marks.ended_unready = is_unready;
+}
+
+static bool is_unready(const struct sched_app *a)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->counted_class == CLASS_UP && t->is_excused) {
+            return true;
+        }
+    }
+    return a->deployment != NULL && a->deployment->states[a->change].is_given_up;
+}
+
 void probation_begin(struct sched_app *a)
 {
     struct probation *p = probation_of(a);
@@ -79,6 +99,7 @@ void probation_begin(struct sched_app *a)
     if (p == NULL) {
         return;
     }
+    probation_mark_unready(a, is_unready(a));
     /* After a stop, the service has a first start again. */
     if (a->def->instances == 0 || p->update == UPDATE_REOPENED) {
         p->update = UPDATE_NONE;
@@ -87,9 +108,11 @@ void probation_begin(struct sched_app *a)
         return;
     }
     p->is_open = !has_passed_before(a);
+    p->was_server = c->baseline.ports.count > 0 &&
+                    a->releases.v[a->releases.count - 1].marks.dropped_port == 0;
     p->crashes = (struct crash_loop){0};
     /* The bridge form has neither of these two fields. */
-    if (c->back != NULL && c->back->instances > 0 &&
+    if (c->back != NULL && c->back->instances > 0 && !baseline_is_tolerated(a) &&
         (c->to->may_end_at_start || c->to->may_finish)) {
         p->update = UPDATE_REVOCABLE;
     }
@@ -99,23 +122,31 @@ bool probation_may_be_starting(const struct sched_app *a, uint64_t now_ms)
 {
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
+        uint64_t ready_ms = task_rare(t)->listeners.ready_ms;
+        uint64_t up_ms = ready_ms > t->running_ms ? ready_ms : t->running_ms;
         if (t->counted_class == CLASS_UP && !t->verdict.is_checked &&
-            t->is_of_this_leader && now_ms < later_ms(t->running_ms, PROBATION_MS)) {
+            t->is_of_this_leader && now_ms < later_ms(up_ms, PROBATION_MS)) {
             return true;
         }
     }
     return false;
 }
 
-static bool misses_dependency(const struct scheduler *s, const struct mu_app *def)
+bool probation_misses_dependency(const struct scheduler *s, const struct sched_app *a)
 {
+    const struct mu_app *def = a->def;
     for (size_t i = 0; i < def->dependencies.count; i++) {
         const struct sched_app *other = app_get(s, def->dependencies.v[i]);
         if (other == NULL || other->def == NULL || other->def->holds_only ||
-            failure_has_ended(other)) {
+            failure_has_ended(other) ||
+            (a->deployment != NULL && other->deployment == a->deployment)) {
             continue;
         }
-        if (tally_both(&other->tally, CLASS_UP) == 0 ||
+        /* The app has got along without a service that is stopped, or never worked. */
+        bool is_expected =
+            other->def->instances > 0 &&
+            !other->releases.v[other->releases.count - 1].marks.ended_unready;
+        if ((is_expected && tally_both(&other->tally, CLASS_UP) == 0) ||
             probation_may_be_starting(other, s->now.mono_ms)) {
             return true;
         }
@@ -131,7 +162,7 @@ void probation_note_crash(const struct scheduler *s, const struct sched_task *t)
     if (p == NULL || !p->is_open || t->is_old || release_of(a) != NULL) {
         return;
     }
-    if (!misses_dependency(s, a->def)) {
+    if (!probation_misses_dependency(s, a)) {
         crash_loop_add(&p->crashes, t, s->now.mono_ms);
     }
     /* An instance that gets no successor cannot crash a second time. */
@@ -153,6 +184,8 @@ void probation_note_completion(const struct sched_task *t)
 {
     if (probation_of(t->app) != NULL && !t->is_old && t->app->deployment == NULL) {
         mark_as_good(t->app);
+        /* Its next run may be over before a port is seen open. */
+        MU_VEC_CLEAR(&t->app->listeners.known);
     }
 }
 

@@ -41,6 +41,7 @@ enum probation_update {
 struct probation {
     int64_t config_ms; /* last_config_ms of the configuration that the rest is about */
     bool is_open;      /* this leader has released it, and it has not passed yet */
+    bool was_server;   /* its predecessor had open ports, and it had to open some */
     enum probation_update update;
     struct crash_loop crashes;
     uint64_t running_ms; /* since when all instances run; 0: they do not */
@@ -52,7 +53,11 @@ struct probation {
 void probation_begin(struct sched_app *a);
 /* A crash does not count while a dependency of the app is down or may be starting. */
 void probation_note_crash(const struct scheduler *s, const struct sched_task *t);
-/* Without a health check, a database is up long before it answers. */
+/* Is a dependency down or starting that the app's own deployment does not change? */
+bool probation_misses_dependency(const struct scheduler *s, const struct sched_app *a);
+/* Set ended_unready of the current version (struct mu_app_row). */
+void probation_mark_unready(struct sched_app *a, bool is_unready);
+/* Without a health check, a database is up before it answers. */
 bool probation_may_be_starting(const struct sched_app *a, uint64_t now_ms);
 /* t has exited with 0, and that is how its service works. */
 void probation_note_completion(const struct sched_task *t);

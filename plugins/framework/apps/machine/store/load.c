@@ -52,7 +52,9 @@ static void load_app(struct scheduler *s, const struct mu_app *app)
 }
 
 static void begin_tasks(struct scheduler *s);
-static void resolve_task(struct scheduler *s, struct sched_task *t);
+static void resolve_task(struct scheduler *s,
+                         struct sched_task *t,
+                         const struct scheduler_task_record *r);
 
 static void load_task(struct scheduler *s, const struct scheduler_task_record *r)
 {
@@ -95,13 +97,12 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     }
     task_set_ports(t, r->ports, r->port_count);
     mu_check_results_copy(&t->results, &r->results);
-    listeners_load(t, r);
     containers_copy(&t->containers, &r->containers);
     struct sched_task *displaced = homes_load_tenant(s, t, &r->home_id);
     if (displaced != NULL) {
         task_touch(s, displaced);
     }
-    resolve_task(s, t);
+    resolve_task(s, t, r);
 }
 
 static void load_deployment(struct scheduler *s,
@@ -132,6 +133,7 @@ static void load_deployment(struct scheduler *s,
             .back_ms = c->back_ms,
         };
         changes_copy_before(&d->changes[i].before, &c->before);
+        changes_copy_baseline(&d->changes[i].baseline, &c->baseline);
     }
     mu_strings_copy(&d->victims, &r->victims);
     mu_list_append(&s->loading.deployments, &d->link);
@@ -299,7 +301,9 @@ static const struct mu_app *def_of_task(const struct scheduler *s,
     return def != NULL ? def : other;
 }
 
-static void resolve_task(struct scheduler *s, struct sched_task *t)
+static void resolve_task(struct scheduler *s,
+                         struct sched_task *t,
+                         const struct scheduler_task_record *r)
 {
     const struct mu_app *def = def_of_task(s, t);
     if (def != NULL) {
@@ -315,6 +319,7 @@ static void resolve_task(struct scheduler *s, struct sched_task *t)
     /* task_touch() sorts the task into a class by these values, so they come first. */
     t->is_old = wanted_is_old(t);
     see_version(s, t->version_ms);
+    listeners_load(t, r);
     results_restore(t);
     task_touch(s, t);
     replacements_restore_task(t);

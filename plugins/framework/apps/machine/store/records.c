@@ -40,12 +40,10 @@ void record_version(struct record_list *l, const struct mu_app *app, bool remove
 static void record_listeners(const struct sched_task *t,
                              struct scheduler_task_record *out)
 {
-    const struct app_listeners *l = &t->app->listeners;
-    out->awaits_ports = task_rare(t)->listeners.state != LISTENERS_READY;
-    out->answered_count = l->answered.count;
-    if (l->answered.count > 0) {
-        out->answered = mu_xmemdup(l->answered.v, l->answered.count * sizeof(uint16_t));
-    }
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    out->awaits_ports = l->state != LISTENERS_READY;
+    out->serves_early = out->awaits_ports && l->serves_early;
+    port_set_add_all(&out->known_ports, &t->app->listeners.known);
 }
 
 void record_task(struct record_list *l, const struct sched_task *t)
@@ -119,6 +117,7 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
             .back_ms = c->back != NULL ? c->back->version_ms : 0,
         };
         changes_copy_before(&r->changes[r->change_count - 1].before, &c->before);
+        changes_copy_baseline(&r->changes[r->change_count - 1].baseline, &c->baseline);
     }
     add(l, SCHED_REC_DEPLOYMENT, false)->deployment = r;
     return r;
@@ -249,7 +248,8 @@ static void task_release(struct scheduler_task_record *t)
     free(t->app_id);
     free(t->host);
     free(t->ports);
-    free(t->answered);
+    MU_VEC_RELEASE(&t->known_ports);
+    MU_VEC_RELEASE(&t->answered);
     mu_pairs_release(&t->attributes);
     mu_check_results_release(&t->results);
     containers_release(&t->containers);

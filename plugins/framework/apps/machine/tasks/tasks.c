@@ -167,7 +167,7 @@ void task_free(struct scheduler *s, struct sched_task *t)
         free(t->rare->doing);
         free(t->rare->partner);
         free(t->rare->held_for);
-        MU_VEC_RELEASE(&t->rare->listeners.probed);
+        port_watch_release(&t->rare->listeners.watch);
         free(t->rare);
     }
     free(t->ip);

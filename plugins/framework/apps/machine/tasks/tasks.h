@@ -166,7 +166,7 @@ struct sched_task *task_of_update(const struct scheduler *s,
                                   struct scheduler_container **out_container);
 /* Create a task of the app. The caller must call agents_add_task() next. */
 struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char *id);
-/* Give a new task its host ports. Zeros are left out. expand_ports() in health/results.c
+/* Give a new task its host ports. Zeros are left out. health/own_checks.h
  * restores them for the port definitions without a host port. */
 void task_set_ports(struct sched_task *t, const uint16_t *ports, size_t count);
 void task_free(struct scheduler *s, struct sched_task *t);

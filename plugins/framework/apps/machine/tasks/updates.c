@@ -173,7 +173,7 @@ static void count_end(struct scheduler *s,
     }
     if (state == MU_TASK_FINISHED && failure_take_finish(s, t, st->message)) {
         emit_log(s, MU_INFO, "task has finished: task=%s", st->task_id.s);
-        if (crashes_must_keep_running(t->def)) {
+        if (crashes_must_keep_running(t->app, t->def)) {
             probation_note_crash(s, t);
         } else {
             probation_note_completion(t);
@@ -230,7 +230,7 @@ static bool is_own_failure(const struct sched_task *t,
                            const struct mu_task_status *st)
 {
     if (state == MU_TASK_FINISHED) {
-        return crashes_must_keep_running(t->def);
+        return crashes_must_keep_running(t->app, t->def);
     }
     return state == MU_TASK_FAILED && st->end != MU_END_UNKNOWN;
 }

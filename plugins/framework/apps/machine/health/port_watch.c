@@ -1,0 +1,216 @@
+/* See port_watch.h. */
+#include "machine/health/port_watch.h"
+
+#include <stdlib.h>
+
+#include "apps/app_ports.h"
+#include "apps/port_check.h"
+#include "machine/apps/apps.h"
+#include "machine/emit.h"
+#include "machine/health/own_checks.h"
+#include "machine/health/readiness.h"
+#include "machine/machine.h"
+#include "machine/tasks/tasks.h"
+
+enum {
+    PORT_CHECK_INTERVAL_MS = 5000,
+    LISTING_INTERVAL_MS = 10000,
+    PORT_CHECK_TIMEOUT_MS = 1000
+};
+
+/* NULL: the port is not probed. */
+static const struct probed_port *find_probed(const struct port_watch *w, uint16_t port)
+{
+    for (size_t i = 0; i < w->probed.count; i++) {
+        if (w->probed.v[i].port == port) {
+            return &w->probed.v[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- the checks ---- */
+
+static void probe_port(struct port_watch *w, uint16_t port)
+{
+    if (port != 0 && find_probed(w, port) == NULL) {
+        MU_VEC_PUSH(&w->probed, (struct probed_port){.port = port});
+        w->ask_ms = 0;
+        w->is_reported = false;
+    }
+}
+
+static void probe_gateway_ports(struct port_watch *w, const struct mu_app *def)
+{
+    for (size_t i = 0; i < def->exposed_count; i++) {
+        probe_port(w, readiness_gateway_target(def, &def->exposed[i]));
+    }
+}
+
+void port_watch_begin(struct sched_task *t, const struct mu_app *exposing)
+{
+    struct port_watch *w = &task_edit_rare(t)->listeners.watch;
+    w->is_begun = true;
+    /* The task's own version comes first, so that each leader has the same order. */
+    probe_gateway_ports(w, t->def);
+    probe_gateway_ports(w, exposing);
+    /* Some servers log each idle connection, or accept only one. So the other ports get
+     * none as long as the listing works. */
+    for (size_t i = 0; w->listing == LISTING_FAILS && i < plug_port_count(t->def); i++) {
+        const struct plug_port port = plug_port_at(t->def, i);
+        probe_port(w, port.has_tcp ? port.container_port : 0);
+    }
+}
+
+static struct mu_check *add_general_check(struct mu_checks *checks, const char *name)
+{
+    struct mu_check *c = mu_checks_add(checks);
+    *c = (struct mu_check){.purpose = MU_CHECK_GENERAL,
+                           .protocol = MU_CHECK_TCP,
+                           .name = mu_xstrdup(name),
+                           .has_port = true,
+                           .interval_ms = PORT_CHECK_INTERVAL_MS,
+                           .timeout_ms = PORT_CHECK_TIMEOUT_MS};
+    return c;
+}
+
+/* The agent keeps the checks that it has already, and responds with all results. */
+static void send_port_checks(struct scheduler *s, const struct sched_task *t)
+{
+    const struct port_watch *w = &task_rare(t)->listeners.watch;
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_SET_CHECKS);
+    m.agent_id = t->agent->id;
+    m.task_id = task_id_of(t);
+    own_checks_build(t, &m.checks);
+    struct mu_check *listing = add_general_check(&m.checks, PLUG_LISTING_NAME);
+    listing->keep_response = true;
+    listing->interval_ms = LISTING_INTERVAL_MS;
+    /* Like a gateway, a check connects from outside the container. So a listener on
+     * 127.0.0.1 does not count. */
+    for (size_t i = 0; i < w->probed.count; i++) {
+        add_general_check(&m.checks, PLUG_PORT_CHECK_NAME)->port = w->probed.v[i].port;
+    }
+    emit_send(s, &m);
+}
+
+uint64_t port_watch_ask(struct scheduler *s, struct sched_task *t, bool insists)
+{
+    struct port_watch *w = &task_edit_rare(t)->listeners.watch;
+    /* An agent reports a failed listing only once, and the report can get lost. An agent
+     * of version 0.4.0 does the same with an open port. */
+    if (w->is_reported && w->listing != LISTING_AWAITED && !insists) {
+        return MU_NEVER_MS;
+    }
+    if (w->ask_ms <= s->now.mono_ms) {
+        w->ask_ms = later_ms(s->now.mono_ms, PORT_CHECK_INTERVAL_MS);
+        if (s->link == LINK_SUBSCRIBED) {
+            send_port_checks(s, t);
+        }
+    }
+    return w->ask_ms;
+}
+
+/* ---- their results ---- */
+
+static bool has_udp_port(const struct mu_app *def, unsigned long port)
+{
+    for (size_t i = 0; i < def->mapping_count; i++) {
+        const struct mu_app_port_mapping *m = &def->mappings[i];
+        if (m->container_port == port && m->protocol != NULL &&
+            strstr(m->protocol, "udp") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_listing(struct port_watch *w,
+                         const struct mu_app *def,
+                         const struct mu_check_result *r)
+{
+    /* A listing that has worked fails only when the container exits. */
+    if (!r->is_good) {
+        w->listing =
+            r->is_known && w->listing == LISTING_AWAITED ? LISTING_FAILS : w->listing;
+        return;
+    }
+    w->listing = LISTING_WORKS;
+    w->lists_udp = false;
+    MU_VEC_CLEAR(&w->listed);
+    const char *rest = r->body != NULL ? r->body : "";
+    for (unsigned n = 0; *rest != '\0' && n < PLUG_LISTING_PORTS_MAX; n++) {
+        char *end;
+        unsigned long port = strtoul(rest, &end, 10);
+        if (strncmp(end, PLUG_LISTING_UDP, strlen(PLUG_LISTING_UDP)) == 0) {
+            w->lists_udp = w->lists_udp || has_udp_port(def, port);
+        } else if (port > 0 && port <= UINT16_MAX) {
+            port_set_add(&w->listed, (uint16_t)port);
+        }
+        rest = end + strcspn(end, " ");
+    }
+}
+
+struct mu_check_results port_watch_take(struct scheduler *s,
+                                        struct sched_task *t,
+                                        const struct mu_check_results *all)
+{
+    size_t own_count = t->def->checks.count;
+    if (all == NULL) {
+        return (struct mu_check_results){0};
+    }
+    /* The agent may still have the checks of another leader. */
+    bool may_have_more = t->def->is_private && t->def->pod == NULL;
+    if (all->count <= own_count || (own_count > 0 && !may_have_more)) {
+        return *all;
+    }
+    const struct port_watch *seen = &task_rare(t)->listeners.watch;
+    /* Before the first request, an equal count would be a coincidence. */
+    if (seen->ask_ms != 0 && all->count == own_count + 1 + seen->probed.count) {
+        struct port_watch *w = &task_edit_rare(t)->listeners.watch;
+        take_listing(w, t->def, &all->v[own_count]);
+        for (size_t i = 0; i < w->probed.count; i++) {
+            const struct mu_check_result *r = &all->v[own_count + 1 + i];
+            w->probed.v[i].is_known = r->is_known;
+            /* An agent of version 0.4.0 continues the check after its first success. */
+            w->probed.v[i].is_open = r->first_success_ms != 0;
+        }
+        w->is_reported = true;
+        app_mark_dirty(s, t->app);
+    }
+    struct mu_check_results own = *all;
+    own.count = own_count;
+    return own;
+}
+
+bool port_watch_says_closed(const struct port_watch *w, uint16_t port)
+{
+    const struct probed_port *p = find_probed(w, port);
+    return p != NULL && p->is_known && !p->is_open;
+}
+
+void port_watch_add_opened(const struct port_watch *w, struct port_set *out)
+{
+    port_set_add_all(out, &w->listed);
+    for (size_t i = 0; i < w->probed.count; i++) {
+        if (w->probed.v[i].is_open) {
+            port_set_add(out, w->probed.v[i].port);
+        }
+    }
+}
+
+void port_watch_add_open(const struct port_watch *w, struct port_set *out)
+{
+    /* The sockets of a container in a virtual machine are in no listing. */
+    if (w->listed.count > 0) {
+        port_set_add_all(out, &w->listed);
+    } else {
+        port_watch_add_opened(w, out);
+    }
+}
+
+void port_watch_release(struct port_watch *w)
+{
+    MU_VEC_RELEASE(&w->probed);
+    MU_VEC_RELEASE(&w->listed);
+}

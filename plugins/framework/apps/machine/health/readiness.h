@@ -1,0 +1,56 @@
+/* The rule for the ports of a Compose service: a server must serve again.
+ * docs/reference/releases.md states it for users. Pure.
+ *
+ * The "former" ports are the TCP ports that the service had open before the instance was
+ * launched. listeners.h collects the facts, and acts on the result. */
+#ifndef MU_APPS_MACHINE_HEALTH_READINESS_H
+#define MU_APPS_MACHINE_HEALTH_READINESS_H
+
+#include <muster/app.h>
+
+#include "machine/health/port_set.h"
+
+enum {
+    /* A server opens its ports one by one. So a former port that may stay closed still
+     * gets this time after the first one has opened. */
+    READINESS_GRACE_MS = 10 * 1000,
+    /* The time from the instance's start, if the former port may belong to a slow start.
+     */
+    READINESS_PATIENCE_MS = 60 * 1000
+};
+
+struct readiness_facts {
+    const struct mu_app *def;        /* declares the instance's ports */
+    const struct mu_app *former_def; /* has declared the former ports */
+    const struct port_set *former;
+    const struct port_set *open; /* TCP */
+    bool has_open_udp;           /* one of its declared UDP ports */
+    bool is_blind;               /* its agent sees only the ports that def has */
+    bool is_release;
+    bool is_covered; /* another instance serves, and can stay until this one is ready */
+    bool has_served; /* this version has worked before, perhaps with other ports */
+    bool allows_fewer_ports;
+    uint64_t running_ms, listening_ms; /* for how long */
+};
+
+enum readiness_verdict {
+    READINESS_READY,
+    READINESS_LACKS_DOMAIN,
+    READINESS_LACKS_FORMER, /* the user can accept this */
+    READINESS_IN_GRACE      /* it will be ready, with or without the port */
+};
+struct readiness {
+    enum readiness_verdict verdict;
+    /* The closed port to name. With READINESS_READY, it is 0 or deserves a warning. */
+    uint16_t port;
+};
+
+struct readiness readiness_judge(const struct readiness_facts *f);
+/* The port of a domain that is not in `open`, or 0. */
+uint16_t readiness_closed_domain(const struct mu_app *def, const struct port_set *open);
+/* The container's TCP port to which gateways lead this entry's clients, or 0. */
+uint16_t readiness_gateway_target(const struct mu_app *def, const struct mu_exposed *e);
+/* Remove the ports that say nothing about the next instance of def. */
+void readiness_keep_telling(const struct mu_app *def, struct port_set *open);
+
+#endif
