@@ -16,6 +16,7 @@
 
 #include <muster/host.h>
 
+#include "apps/port_check.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/list.h"
@@ -357,6 +358,7 @@ void prober_start(struct prober *p, struct mu_probe *what, const struct probe_ru
 {
     struct attempt *a = MU_NEW(struct attempt);
     a->owner = p;
+    mu_buf_init(&a->listing, PLUG_LISTING_PORTS_MAX * sizeof("65535" PLUG_LISTING_UDP));
     a->what = *what;
     *what = (struct mu_probe){0};
     a->by = by != NULL ? *by : (struct probe_runner){0};

@@ -27,7 +27,7 @@ def write(p, port, version, listen="3000", has_metrics=True, has_data=False, **m
     metrics = "httpd -p 9100 -h /tmp; " if has_metrics else ""
     app = {**COMMON, "expose": [3000, 9100], "command": ["sh", "-c", f"echo {version} >/tmp/index.html; {metrics}exec httpd -f -p {listen} -h /tmp"],
            "healthcheck": {"test": "wget -qO /dev/null http://127.0.0.1:3000/", "interval": "5s", "retries": 30}, "volumes": ["data:/data"] if has_data else []}
-    proxy = {**COMMON, "ports": [f"{port}:80"], "command": ["sh", "-c", "echo P:/:http://app:3000/ >/tmp/conf; exec httpd -f -c /tmp/conf"]}
+    proxy = {**COMMON, "ports": [f"{port}:80"], "command": "nc -ll -p 80 -e nc app 3000"}
     p.write("compose.yaml", json.dumps({"services": {"app": app, "proxy": proxy, **more}, "volumes": {"data": {}}}))
 
 
