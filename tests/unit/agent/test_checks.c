@@ -513,6 +513,28 @@ static void a_port_check_runs_early_and_often_until_it_succeeds(void **state)
     assert_true(checks_deadline_ms(&plan) == MU_NEVER_MS);
 }
 
+static void a_listing_never_ends_and_reports_each_change_reliably(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *body;
+        enum check_news news;
+    } steps[] = {{"", CHECK_COUNTED},       {"", CHECK_NOTHING_NEW}, {"80", CHECK_READY},
+                 {"80", CHECK_NOTHING_NEW}, {"80 81", CHECK_READY},  {"", CHECK_READY}};
+    struct mu_checks list = {0};
+    struct mu_check *c = add(&list, MU_CHECK_GENERAL, MU_CHECK_TCP);
+    c->name = mu_xstrdup(PLUG_LISTING_NAME);
+    c->keep_response = true;
+    start_eagerly(&list);
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        assert_true(checks_deadline_ms(&plan) <= now.mono_ms + 200);
+        struct mu_probe p = next_attempt();
+        const struct mu_probe_outcome o = {
+            .end = MU_PROBE_ANSWERED, .status = 1, .body = steps[i].body};
+        assert_int_equal(checks_probed(&checks, &p, &o, now), steps[i].news);
+    }
+}
+
 static void extra_runs_have_a_budget_and_an_end(void **state)
 {
     for (int is_command = 0; is_command < 2; is_command++) {
@@ -550,6 +572,7 @@ int main(void)
         TEST(extra_runs_find_the_first_success_and_count_no_failure),
         TEST(checks_with_a_delay_and_general_checks_get_no_extra_runs),
         TEST(a_port_check_runs_early_and_often_until_it_succeeds),
+        TEST(a_listing_never_ends_and_reports_each_change_reliably),
         TEST(extra_runs_have_a_budget_and_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

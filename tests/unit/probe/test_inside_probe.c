@@ -3,12 +3,15 @@
 #include "probe_kit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include <arpa/inet.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
@@ -139,12 +142,104 @@ static void a_probe_fails_with_a_reason_if_the_container_process_is_gone(void **
     kit_close(&k);
 }
 
+/* A server in the test's own network. Returns -1 if the kernel lacks IPv6. */
+static int open_server(const char *address, bool is_v6_only, uint16_t *out_port)
+{
+    struct sockaddr_in v4 = {.sin_family = AF_INET};
+    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    bool is_v4 = inet_pton(AF_INET, address, &v4.sin_addr) == 1;
+    struct sockaddr *at = is_v4 ? (struct sockaddr *)&v4 : (struct sockaddr *)&v6;
+    socklen_t len = is_v4 ? sizeof(v4) : sizeof(v6);
+    int fd = socket(at->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0), only = is_v6_only;
+    if (fd < 0) {
+        return -1;
+    }
+    if (!is_v4) {
+        assert_int_equal(inet_pton(AF_INET6, address, &v6.sin6_addr), 1);
+        assert_int_equal(setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof(only)),
+                         0);
+    }
+    assert_int_equal(bind(fd, at, len), 0);
+    assert_int_equal(getsockname(fd, at, &len), 0);
+    assert_int_equal(listen(fd, 1), 0);
+    *out_port = ntohs(is_v4 ? v4.sin_port : v6.sin6_port);
+    return fd;
+}
+
+static struct mu_probe listing(const char *address, int64_t pid)
+{
+    struct mu_probe p = kit_probe(MU_CHECK_TCP, 0, NULL);
+    p.is_listing = true;
+    p.pid = pid;
+    (void)snprintf(p.address, sizeof(p.address), "%s", address);
+    return p;
+}
+
+static void try_servers(struct kit *k)
+{
+    /* 127.0.0.2 stands for the container's address. */
+    static const struct {
+        const char *address;
+        bool is_v6_only, is_listed;
+    } servers[] = {{"0.0.0.0", false, true},
+                   {"127.0.0.2", false, true},
+                   {"127.0.0.1", false, false},
+                   {"::", false, true},
+                   {"::", true, false},
+                   {"::ffff:127.0.0.2", false, true},
+                   {"::ffff:127.0.0.1", false, false}};
+    for (size_t i = 0; i < sizeof(servers) / sizeof(servers[0]); i++) {
+        uint16_t port;
+        int fd = open_server(servers[i].address, servers[i].is_v6_only, &port);
+        if (fd < 0) {
+            continue;
+        }
+        char expected[8] = "";
+        if (servers[i].is_listed) {
+            (void)snprintf(expected, sizeof(expected), "%u", port);
+        }
+        assert_int_equal(kit_ask(k, listing("127.0.0.2", gettid()))->end,
+                         MU_PROBE_ANSWERED);
+        assert_string_equal(k->body, expected);
+        assert_int_equal(close(fd), 0);
+    }
+}
+
+static void a_listing_has_only_the_ports_that_peers_can_reach(void **state)
+{
+    (void)state;
+    static struct kit k;
+    struct place there;
+    kit_open(&k);
+    enter(&there);
+    if (there.status == -EPERM) {
+        leave(&there);
+        kit_close(&k);
+        skip(); /* only root can make network namespaces */
+    }
+    char path[64];
+    (void)snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)there.tid);
+    int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+    int theirs = open(path, O_RDONLY | O_CLOEXEC);
+    assert_int_equal(close(there.fd), 0);
+    assert_int_equal(setns(theirs, CLONE_NEWNET), 0);
+    try_servers(&k);
+    assert_int_equal(setns(own, CLONE_NEWNET), 0);
+    /* The namespace belongs to another container. */
+    assert_int_equal(kit_ask(&k, listing("10.0.0.9", there.tid))->end, MU_PROBE_FAILED);
+    kit_start(&k, listing("127.0.0.2", there.tid), NULL); /* it outlasts the test */
+    assert_int_equal(close(own) + close(theirs), 0);
+    kit_close(&k);
+    leave(&there);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(
             a_probe_reaches_a_port_in_the_network_namespace_of_the_container),
         cmocka_unit_test(a_probe_fails_with_a_reason_if_the_container_process_is_gone),
+        cmocka_unit_test(a_listing_has_only_the_ports_that_peers_can_reach),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
