@@ -409,6 +409,13 @@ export interface Outcome extends Wait {
   canaries?: boolean; // Whether the app in `wait_app` has canaries.
   serves?: boolean; // The new version is serving. Only the watch period and stopping old instances remain.
   crashing?: boolean; // New instances are crashing, so a fix may replace this deployment.
+  stall?: "unready" | "migration" | "job"; // With `unready`, a change of `stalled_app` replaces this deployment. With `migration` or `job`, such a change waits.
+  stalled_app?: string; // ID of the service that `stall` describes.
+  readiness?: {
+    app: string; // App ID.
+    ready: boolean; // False if the service was crashing, unhealthy or not listening.
+    closed_port?: number; // A port that was open in the previous version.
+  }[]; // Services that the deployment has accepted despite a problem.
   warnings: string[]; // Once finished: warnings about images without a current digest.
   versions?: Record<string, number>; // Once finished: the number of each version that it created and that is still current, by app ID.
   traffic: Traffic[]; // Request statistics of its versions that are current and have not failed.
