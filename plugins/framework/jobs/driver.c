@@ -21,6 +21,9 @@
 #include "resolve.h"
 
 #define FIRST_VERSION_WITH_JOBS "0.2.0"
+/* Scheduled runs wait this long for a new leader's releases. They must not depend on the
+ * store of the plugins for ever. */
+#define RELEASES_WAIT_MS 60000u
 
 struct link_input {
     uint32_t type; /* enum jobs_event_type */
@@ -56,6 +59,7 @@ struct jobs_driver {
     struct mu_list commands, watches;
     struct mu_timer *turn, *deadline;
     uint64_t last_token;
+    uint64_t leads_since_ms;
     uint64_t reign; /* how many leaderships have ended */
     size_t telling; /* running calls of tell_watches() */
     bool is_leading;
@@ -243,6 +247,7 @@ static void settle_effects(struct jobs_driver *d)
 static void feed_machine(struct jobs_driver *d, struct jobs_event ev)
 {
     ev.now = (struct mu_now){d->host->now_ms(d->host), d->host->wall_ms(d->host)};
+    d->cache.awaits_releases = ev.now.mono_ms < d->leads_since_ms + RELEASES_WAIT_MS;
     jobs_machine_step(d->machine, &ev, &d->effects);
     resolve_cache_release(&d->cache);
 }
@@ -357,6 +362,9 @@ void jobs_driver_lead(void *instance, uint64_t epoch)
 {
     struct jobs_driver *d = instance;
     d->is_leading = true;
+    d->leads_since_ms = d->host->now_ms(d->host);
+    d->cache.last_good =
+        d->host->find_interface(d->host, JOB_LAST_GOOD_INTERFACE, &d->cache.releases);
     watch_network(d, true);
     d->is_store_newer = d->is_store_damaged = false;
     step_machine(d, (struct jobs_event){.type = JOBS_EV_START, .epoch = epoch});
@@ -433,11 +441,23 @@ static int look_up_zone(void *arg,
 static void look_up_launch(void *arg,
                            const struct job *job,
                            const struct mu_app *release,
+                           enum job_run_cause cause,
                            struct jobs_launch *out)
 {
     struct jobs_driver *d = arg;
     d->cache.host = d->host;
-    resolve_launch(&d->core->api(d->core)->core, &d->cache, job, release, out);
+    resolve_launch(&d->core->api(d->core)->core, &d->cache, job, release, cause, out);
+}
+
+static enum job_good
+look_up_last_good(void *arg, const struct job *stored, const struct job **out_earlier)
+{
+    const struct resolve_cache *c = &((const struct jobs_driver *)arg)->cache;
+    if (c->last_good == NULL) {
+        return JOB_GOOD_IS_STORED;
+    }
+    enum job_good good = c->last_good->job(c->releases, stored, out_earlier);
+    return good == JOB_GOOD_IS_UNKNOWN && !c->awaits_releases ? JOB_GOOD_IS_STORED : good;
 }
 
 static size_t look_up_size(void *arg, const struct job *job)
@@ -523,6 +543,7 @@ void jobs_driver_start(struct jobs_driver *d, struct jobs_config *cfg)
     cfg->lookups = (struct jobs_lookups){.arg = d,
                                          .zone = look_up_zone,
                                          .resolve = look_up_launch,
+                                         .last_good = look_up_last_good,
                                          .stored_size = look_up_size,
                                          .has_older_master = look_for_older_master,
                                          .explain_store = explain_store,

@@ -30,6 +30,7 @@ struct resolution {
     const struct mu_core *core;
     struct resolve_cache *cache;
     const struct job *job;
+    enum job_run_cause cause;
     struct jobs_launch *out;
     const struct mu_app *model; /* a reference to the app of `like`; NULL: none */
     struct mu_app *changed;     /* NULL: the run executes the job's own task */
@@ -368,8 +369,25 @@ static void on_secret(void *arg, const void *row)
     }
 }
 
+/* NULL: not known yet. */
+static const char *
+find_last_good_secret(struct resolution *r, const char *name, const char *newest)
+{
+    const struct resolve_cache *c = r->cache;
+    int64_t like_ms = r->model != NULL ? r->model->last_config_ms : 0;
+    const char *version = newest;
+    if (c->last_good->secret(c->releases, name, newest, r->job, like_ms, &version) ==
+            JOB_GOOD_IS_UNKNOWN &&
+        c->awaits_releases) {
+        r->out->waits_for =
+            mu_xstrdup("The run waits until the leader has loaded the releases.");
+        return NULL;
+    }
+    return version;
+}
+
 /* NULL: not known yet. "": the source is a file of the agent. */
-static const char *find_newest_secret(struct resolution *r, const char *source)
+static const char *find_secret_version(struct resolution *r, const char *source)
 {
     struct mu_map *known = &r->cache->secrets;
     struct plug_secret_name name;
@@ -381,7 +399,11 @@ static const char *find_newest_secret(struct resolution *r, const char *source)
         mu_map_get(known, name.s) == NULL) {
         mu_map_put(known, name.s, mu_xstrdup(""));
     }
-    return mu_map_get(known, name.s);
+    const char *newest = mu_map_get(known, name.s);
+    if (newest != NULL && r->cause == JOB_BY_SCHEDULE && r->cache->last_good != NULL) {
+        return find_last_good_secret(r, name.s, newest);
+    }
+    return newest;
 }
 
 static bool pin_secrets(struct resolution *r, const struct mu_app *release)
@@ -394,7 +416,7 @@ static bool pin_secrets(struct resolution *r, const struct mu_app *release)
         const char *pin = release != NULL && r->model == release
                               ? mu_pairs_get(&release->secret_versions, sources.v[i])
                               : NULL;
-        pin = pin != NULL ? pin : find_newest_secret(r, sources.v[i]);
+        pin = pin != NULL ? pin : find_secret_version(r, sources.v[i]);
         if (pin != NULL && pin[0] != '\0') {
             mu_pairs_add(&change_task(r)->secret_versions, sources.v[i], pin);
         }
@@ -478,9 +500,11 @@ void resolve_launch(const struct mu_core *core,
                     struct resolve_cache *cache,
                     const struct job *job,
                     const struct mu_app *release,
+                    enum job_run_cause cause,
                     struct jobs_launch *out)
 {
-    struct resolution r = {.core = core, .cache = cache, .job = job, .out = out};
+    struct resolution r = {
+        .core = core, .cache = cache, .job = job, .cause = cause, .out = out};
     if (job->agent_id != NULL) {
         (void)snprintf(out->agent_id.s, sizeof(out->agent_id.s), "%s", job->agent_id);
     }

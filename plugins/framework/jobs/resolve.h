@@ -12,6 +12,10 @@
 struct resolve_cache {
     struct mu_map secrets;      /* name -> the newest version, or "" if none is stored */
     const struct mu_host *host; /* has the approvals; NULL: there are none */
+    /* NULL: scheduled runs get the newest secrets too. */
+    const struct job_last_good_calls *last_good;
+    void *releases;
+    bool awaits_releases; /* a run may wait until the leader has loaded them */
 };
 void resolve_cache_release(struct resolve_cache *cache);
 
@@ -20,6 +24,7 @@ void resolve_launch(const struct mu_core *core,
                     struct resolve_cache *cache,
                     const struct job *job,
                     const struct mu_app *release,
+                    enum job_run_cause cause,
                     struct jobs_launch *out);
 
 #endif

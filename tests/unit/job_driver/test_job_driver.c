@@ -20,6 +20,7 @@ struct site {
     int status;          /* of all views */
     struct mu_app *app, *task;
     struct job *job;
+    enum job_run_cause cause;
     const struct mu_home_row *homes;
     size_t home_count;
     bool are_held;
@@ -115,9 +116,52 @@ static int close_site(void **state)
 static const struct mu_app *resolve(struct site *s, const struct mu_app *release)
 {
     forget_launch(s);
-    resolve_launch(&s->core, &s->cache, s->job, release, &s->launch);
+    resolve_launch(&s->core, &s->cache, s->job, release, s->cause, &s->launch);
     assert_true((s->launch.app == NULL) == (s->launch.waits_for != NULL));
     return s->launch.app;
+}
+
+static enum job_good find_older_secret(void *answer,
+                                       const char *name,
+                                       const char *current,
+                                       const struct job *job,
+                                       int64_t like_ms,
+                                       const char **out_earlier)
+{
+    (void)name, (void)current, (void)job, (void)like_ms;
+    if (*(enum job_good *)answer == JOB_GOOD_IS_EARLIER) {
+        *out_earlier = "older";
+    }
+    return *(enum job_good *)answer;
+}
+
+static void only_a_scheduled_run_gets_the_last_good_secret(void **state)
+{
+    static const struct job_last_good_calls calls = {.secret = find_older_secret};
+    struct {
+        enum job_run_cause cause;
+        enum job_good good;
+        bool awaits_releases;
+        const char *version;
+    } rows[] = {
+        {JOB_BY_SCHEDULE, JOB_GOOD_IS_EARLIER, true, "older"},
+        {JOB_BY_SCHEDULE, JOB_GOOD_IS_STORED, true, "newest"},
+        {JOB_BY_SCHEDULE, JOB_GOOD_IS_UNKNOWN, true, "waits"},
+        {JOB_BY_SCHEDULE, JOB_GOOD_IS_UNKNOWN, false, "newest"},
+        {JOB_BY_RELEASE, JOB_GOOD_IS_EARLIER, true, "newest"},
+        {JOB_BY_HAND, JOB_GOOD_IS_EARLIER, true, "newest"},
+    };
+    struct site *s = *state;
+    s->job->like = mu_xstrdup("/shop/web");
+    s->cache.last_good = &calls;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        s->cause = rows[i].cause;
+        s->cache.releases = &rows[i].good;
+        s->cache.awaits_releases = rows[i].awaits_releases;
+        const struct mu_app *app = resolve(s, NULL);
+        assert_string_equal(app != NULL ? app->secret_versions.v[0].value : "waits",
+                            rows[i].version);
+    }
 }
 
 static void a_run_gets_from_the_app_what_its_job_lacks(void **state)
@@ -431,6 +475,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         AT_SITE(a_run_gets_from_the_app_what_its_job_lacks),
+        AT_SITE(only_a_scheduled_run_gets_the_last_good_secret),
         AT_SITE(the_run_of_a_release_gets_the_new_version),
         AT_SITE(a_run_gets_the_memory_of_its_app_unless_the_job_names_some),
         AT_SITE(a_run_borrows_the_volumes_of_the_first_wanted_home),

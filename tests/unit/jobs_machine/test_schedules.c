@@ -57,6 +57,75 @@ static void a_failover_at_any_commit_runs_a_due_time_once(void **state)
     }
 }
 
+static struct job *job_running(const char *cmd)
+{
+    struct job *job = job_every_minute("a", JOB_ALLOW);
+    struct mu_app *task = mu_app_clone(job->task);
+    mu_text_set(&task->cmd, cmd);
+    mu_app_unref(job->task);
+    job->task = task;
+    return job;
+}
+
+static void assert_launches(struct world *w, const char *cmd)
+{
+    const struct mu_task_info *t = launch(w);
+    assert_string_equal(t->command.value, cmd);
+    agent_says(w, t, MU_TASK_FINISHED, "");
+}
+
+static void only_scheduled_runs_get_the_last_good_definition(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(put(w, job_running("new")), 0);
+    /* Its own version, none as in a record of 0.5.0, and one that is taken. */
+    const int64_t versions[] = {w->version_ms - 1, 0, w->version_ms};
+    for (size_t i = 0; i < MU_COUNT_OF(versions); i++) {
+        struct job *old = job_running("old");
+        old->version_ms = versions[i];
+        w->good = JOB_GOOD_IS_EARLIER;
+        w->earlier = old;
+        assert_int_equal(start(w, "a"), 0);
+        assert_launches(w, "new");
+        pass_time(w, MINUTE);
+        w->good = JOB_GOOD_IS_STORED;
+        job_unref(old);
+        fail_over(w, 0);
+        assert_launches(w, "old");
+        pass_time(w, MINUTE);
+        assert_launches(w, "new");
+        size_t definitions = 0;
+        mu_omap_foreach (e, &w->store) {
+            definitions += strncmp(e->key, "jobs/", strlen("jobs/")) == 0;
+        }
+        assert_int_equal(definitions, 1);
+    }
+}
+
+static void a_schedule_without_a_good_release_misses_its_times(void **state)
+{
+    struct world *w = *state;
+    w->good = JOB_GOOD_IS_NONE;
+    assert_int_equal(put(w, job_running("new")), 0);
+    pass_time(w, 2 * MINUTE);
+    assert_int_equal(run_at(w, "a", 0).missed_count, 2);
+    assert_has(run_at(w, "a", 0).reason, "release");
+    w->good = JOB_GOOD_IS_STORED;
+    pass_time(w, MINUTE);
+    assert_launches(w, "new");
+}
+
+static void a_due_time_waits_for_the_releases_but_is_not_lost(void **state)
+{
+    struct world *w = *state;
+    w->good = JOB_GOOD_IS_UNKNOWN;
+    assert_int_equal(put(w, job_running("new")), 0);
+    pass_time(w, 35 * SECOND);
+    assert_int_equal(count_runs(w, "a"), 0);
+    pass_time(w, 20 * SECOND);
+    assert_launches(w, "new");
+}
+
 static void after_an_outage_the_newest_time_runs_if_it_is_in_time(void **state)
 {
     static const struct {
@@ -661,6 +730,9 @@ int run_schedule_tests(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_run_is_created_at_its_due_time),
         WORLD_TEST(a_failover_at_any_commit_runs_a_due_time_once),
+        WORLD_TEST(only_scheduled_runs_get_the_last_good_definition),
+        WORLD_TEST(a_schedule_without_a_good_release_misses_its_times),
+        WORLD_TEST(a_due_time_waits_for_the_releases_but_is_not_lost),
         WORLD_TEST(after_an_outage_the_newest_time_runs_if_it_is_in_time),
         WORLD_TEST(a_clock_that_was_far_ahead_stops_no_schedule),
         WORLD_TEST(a_jump_of_the_clock_is_noticed_and_repeats_nothing),

@@ -15,9 +15,11 @@ find_zone(void *arg, const char *name, const struct cron_zone **out, struct mu_e
 static void resolve(void *arg,
                     const struct job *job,
                     const struct mu_app *release,
+                    enum job_run_cause cause,
                     struct jobs_launch *out)
 {
     struct world *w = arg;
+    (void)cause;
     if (w->waits_for != NULL) {
         out->waits_for = mu_xstrdup(w->waits_for);
         return;
@@ -267,6 +269,17 @@ void fail_over(struct world *w, uint64_t gap_ms)
     confirm_subscription(w);
 }
 
+static enum job_good
+last_good(void *arg, const struct job *stored, const struct job **out_earlier)
+{
+    const struct world *w = arg;
+    (void)stored;
+    if (w->good == JOB_GOOD_IS_EARLIER) {
+        *out_earlier = w->earlier;
+    }
+    return w->good;
+}
+
 int world_setup(void **state)
 {
     struct world *w = MU_NEW(struct world);
@@ -277,6 +290,7 @@ int world_setup(void **state)
     w->cfg.lookups = (struct jobs_lookups){.arg = w,
                                            .zone = find_zone,
                                            .resolve = resolve,
+                                           .last_good = last_good,
                                            .stored_size = stored_size,
                                            .has_older_master = has_older_master};
     fail_over(w, 0);

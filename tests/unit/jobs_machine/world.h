@@ -54,6 +54,9 @@ struct world {
     const char *damaged; /* a new leader cannot read the record with this key */
     const char *zone;    /* the lookup `zone` answers with this one. NULL: as asked */
     bool has_older_master;
+    /* What the lookup `last_good` answers. */
+    enum job_good good;
+    const struct job *earlier;
     /* The master's views, after let_master_answer(): "a1" is back, and "a2" is as
      * follows. */
     enum { A2_NONE, A2_RECOVERED, A2_UNREACHABLE } a2;

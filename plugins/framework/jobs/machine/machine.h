@@ -17,6 +17,7 @@
 #include "domain/message.h"
 #include "domain/now.h"
 #include "jobs/calls.h"
+#include "jobs/last_good.h"
 #include "launch/group_quota.h"
 
 struct jobs_machine;
@@ -56,7 +57,13 @@ struct jobs_lookups {
     void (*resolve)(void *arg,
                     const struct job *job,
                     const struct mu_app *release,
+                    enum job_run_cause cause,
                     struct jobs_launch *out);
+    /* As `job` of struct job_last_good_calls. The machine asks at each due time. NULL:
+     * scheduled runs execute the stored definition. */
+    enum job_good (*last_good)(void *arg,
+                               const struct job *stored,
+                               const struct job **out_earlier);
     /* The bytes that the store needs for a definition. NULL: the size is not checked. */
     size_t (*stored_size)(void *arg, const struct job *job);
     /* True if a master that could lead next is older than `version`. May be NULL. */

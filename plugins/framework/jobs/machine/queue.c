@@ -87,7 +87,7 @@ static void resolve_launch(struct jobs_machine *m, struct jobs_live *l)
     /* A change of the job's app is checked only against the job's newest definition. */
     struct job def = *l->def; /* borrows all members */
     def.is_walled |= l->run->entry->def->is_walled;
-    lookups->resolve(lookups->arg, &def, l->release, &l->launch);
+    lookups->resolve(lookups->arg, &def, l->release, l->run->rec.cause, &l->launch);
 }
 
 /* Add the reservations of the launched runs in the top-level group `name`. */

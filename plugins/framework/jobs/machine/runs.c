@@ -413,6 +413,40 @@ void jobs_run_wait(struct jobs_machine *m, struct jobs_run *r)
     jobs_heap_set(&m->timers, &l->timer, jobs_earlier_of(wake_ms, jobs_run_latest_ms(r)));
 }
 
+/* NULL: neither the job nor an active run has this version. */
+static const struct job *find_used_version(const struct jobs_entry *e, int64_t version_ms)
+{
+    mu_list_each (const struct jobs_run, r, &e->active, link) {
+        if (r->rec.version_ms == version_ms) {
+            return r->live->def;
+        }
+    }
+    return e->def->version_ms == version_ms ? e->def : NULL;
+}
+
+/* The store has dropped an earlier definition, and the next leader needs it for the run.
+ * Returns a reference. */
+static const struct job *
+store_earlier(struct jobs_machine *m, const struct jobs_entry *e, const struct job *job)
+{
+    struct job *def = job_clone(job);
+    /* A record of version 0.5.0 lacks the version, so the number may be taken. */
+    def->version_ms = def->version_ms > 0 ? def->version_ms : 1;
+    const struct job *used;
+    while ((used = find_used_version(e, def->version_ms)) != NULL &&
+           !job_same(used, def)) {
+        def->version_ms++;
+    }
+    if (used != NULL) {
+        job_unref(def);
+        return job_ref(used);
+    }
+    /* No later definition may get this version. */
+    m->version_ms = def->version_ms > m->version_ms ? def->version_ms : m->version_ms;
+    jobs_store_job(m, def);
+    return def;
+}
+
 struct jobs_run *
 jobs_run_start(struct jobs_machine *m, struct jobs_entry *e, const struct jobs_start *s)
 {
@@ -422,15 +456,24 @@ jobs_run_start(struct jobs_machine *m, struct jobs_entry *e, const struct jobs_s
         [JOB_BY_DEPENDENCIES] = "dependencies",
         [JOB_BY_RELEASE] = "release",
     };
+    const struct job *def =
+        s->earlier != NULL ? store_earlier(m, e, s->earlier) : job_ref(e->def);
     struct jobs_run_record rec = {
         .state = JOB_RUN_STARTING,
         .cause = s->cause,
         .order = ++m->order,
-        .version_ms = e->def->version_ms,
+        .version_ms = def->version_ms,
         .due_ms = s->due_wall_ms,
         .created_ms = m->now.wall_ms,
     };
-    struct jobs_run *r = jobs_run_add(m, e, s->id, &rec, e->def);
+    struct jobs_run *r = jobs_run_add(m, e, s->id, &rec, def);
+    job_unref(def);
+    if (s->earlier != NULL) {
+        jobs_emit_log(m, MU_INFO,
+                      "a release is unfinished, so a run has the last good definition: "
+                      "job=%s run=%s",
+                      e->id, r->id);
+    }
     if (s->release != NULL) {
         r->live->release = mu_app_ref(s->release);
         jobs_store_app(m, r, JOBS_REC_RELEASE, s->release);

@@ -36,8 +36,9 @@ struct jobs_start {
     uint32_t cause; /* enum job_run_cause */
     int64_t due_wall_ms;
     const struct mu_app *release;
+    const struct job *earlier; /* the run's definition; NULL: the current one */
 };
-/* Create and store a run of the job's current version, and let it wait. */
+/* Create and store a run, and let it wait. */
 struct jobs_run *
 jobs_run_start(struct jobs_machine *m, struct jobs_entry *e, const struct jobs_start *s);
 /* Decide what a run without a task waits for, and set its timer. This ends the run if it

@@ -113,10 +113,25 @@ miss_one(struct jobs_machine *m, struct jobs_entry *e, int64_t due_ms, const cha
     jobs_run_miss(m, e, (const int64_t[]){due_ms, due_ms}, 1, reason);
 }
 
+static enum job_good find_last_good(const struct jobs_machine *m,
+                                    const struct jobs_entry *e,
+                                    const struct job **out_earlier)
+{
+    const struct jobs_lookups *l = &m->cfg.lookups;
+    return l->last_good != NULL ? l->last_good(l->arg, e->def, out_earlier)
+                                : JOB_GOOD_IS_STORED;
+}
+
 static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_ms)
 {
     char id[JOB_RUN_ID_LEN + 1];
-    uint32_t overlap = e->def->schedule.overlap;
+    const struct job *earlier = NULL;
+    if (find_last_good(m, e, &earlier) == JOB_GOOD_IS_NONE) {
+        miss_one(m, e, due_ms,
+                 "The release that adds or enables this schedule had not succeeded yet.");
+        return;
+    }
+    uint32_t overlap = (earlier != NULL ? earlier : e->def)->schedule.overlap;
     jobs_run_make_due_id(m, e, due_ms, id);
     if (overlap == JOB_REPLACE && e->active_count > 0) {
         mu_auto_free char *reason = mu_xasprintf("Run %s has replaced this run.", id);
@@ -144,7 +159,7 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
                          m->cfg.active_max);
         miss_one(m, e, due_ms, reason);
     } else {
-        const struct jobs_start s = {id, JOB_BY_SCHEDULE, due_ms, NULL};
+        const struct jobs_start s = {id, JOB_BY_SCHEDULE, due_ms, NULL, earlier};
         e->state.last_due_ms = due_ms;
         (void)jobs_run_start(m, e, &s);
         jobs_store_state(m, e);
@@ -233,6 +248,17 @@ static bool should_hear_first(const struct jobs_machine *m,
            (uint64_t)(m->now.wall_ms - p->newest_ms) < s->starting_deadline_ms / 2;
 }
 
+/* A new leader may load its jobs before its releases. The wait must not cost the run. */
+static bool should_await_releases(const struct jobs_machine *m,
+                                  const struct jobs_entry *e,
+                                  const struct passed *p)
+{
+    const struct job *unused;
+    return (uint64_t)(m->now.wall_ms - p->newest_ms) <
+               e->def->schedule.starting_deadline_ms / 2 &&
+           find_last_good(m, e, &unused) == JOB_GOOD_IS_UNKNOWN;
+}
+
 /* While the store does not work, runs would only pile up in memory, and then all start
  * together. So the due times wait, and are treated like those of an outage. */
 static uint64_t first_due_wall_ms(const struct jobs_machine *m)
@@ -297,7 +323,7 @@ void jobs_schedules_settle(struct jobs_machine *m)
         work += p.count;
         if (p.count == 0) {
             await_next(m, e); /* the zone has changed, or the clock has jumped back */
-        } else if (should_hear_first(m, e, &p)) {
+        } else if (should_hear_first(m, e, &p) || should_await_releases(m, e, &p)) {
             wake_at(m, e, m->now.wall_ms + HEARING_PAUSE_MS);
         } else {
             jobs_store_cut(m);
