@@ -80,6 +80,24 @@ def one_request_releases_and_takes_back_all_parts():
         check(not [f for f in cluster.files_below(c.dir, "*.log") if re.search(rb"secret[123]", f.read_bytes())], "no log and no store has a value")
 
 
+def scheduled_runs_wait_for_the_success_of_a_release():
+    def with_cron(release, *names):
+        cron = {"run": {**release["jobs"][0]["run"]}, "schedules": [{"id": "s", "cron": "* * * * *"}]}
+        cron["run"]["cmd"] = cron["run"]["cmd"].replace("echo ", "echo scheduled ")
+        return {**release, "jobs": release["jobs"] + [{**cron, "id": f"shop.{name}"} for name in names]}
+
+    with Cluster(docker="") as c:
+        project(c)
+        has(result(c, c.accepted("POST", ROUTE, with_cron(body(c, 1), "report"))), "succeeded", "the first release works")
+        c.accepted("POST", ROUTE, with_cron(gated(c, 2), "report", "added"))
+        wait(lambda: "code2 secret2" in runs(c), "the migration has the new definition", every=0.1)
+        restart_master(c)
+        wait(lambda: c.ask("GET", "/muster/jobs/shop.added")[2].get("missedCount"), "the added job misses its time", 90, every=0.2)
+        since = runs(c).index("code2 secret2") + 1
+        wait(lambda: runs(c)[since:], "the other job runs", every=0.1)
+        has(set(runs(c)[since:]), {"scheduled code1 secret1"}, "a scheduled run has the last good command and secret")
+
+
 def a_refused_release_changes_nothing():
     with closed_cluster() as c:
         project(c)
@@ -187,4 +205,4 @@ def clients_and_leaders_without_release_records():
 
 if __name__ == "__main__":
     cluster.main(one_request_releases_and_takes_back_all_parts, a_refused_release_changes_nothing,
-                 *cluster.if_long(a_compose_project_goes_back_as_a_whole, clients_and_leaders_without_release_records))
+                 *cluster.if_long(scheduled_runs_wait_for_the_success_of_a_release, a_compose_project_goes_back_as_a_whole, clients_and_leaders_without_release_records))

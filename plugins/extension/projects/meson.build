@@ -13,6 +13,7 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'releases/codec_responses.c',
     'releases/codec_submission.c',
     'releases/codec_secret_parts.c',
+    'releases/last_good.c',
     'releases/machine.c',
     'releases/observation.c',
     'releases/record.c',

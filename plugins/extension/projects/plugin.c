@@ -13,6 +13,7 @@
 #include "previews/reaper.h"
 #include "recorder.h"
 #include "releases/codec_release_routes.h"
+#include "releases/last_good.h"
 #include "releases/runner.h"
 #include "setting_owners.h"
 
@@ -205,7 +206,10 @@ static const struct plug_project_calls project_calls = {
     prj_complete_owners,   rel_is_changing_apps, prj_each_variable_use};
 static const struct mu_problem_calls release_problem_calls = {
     sizeof(release_problem_calls), NULL, each_project_problem};
+static const struct job_last_good_calls last_good_calls = {
+    sizeof(last_good_calls), rel_last_good_job, rel_last_good_secret};
 static const struct mu_interface projects_offers[] = {
+    {JOB_LAST_GOOD_INTERFACE, &last_good_calls},
     {PLUG_PROJECTS_INTERFACE, &project_calls},
     {MU_PROBLEMS_INTERFACE, &release_problem_calls},
     {0}};

@@ -16,12 +16,14 @@
 #include "operation.h"
 #include "recorder.h"
 #include "releases/codec_submission.h"
+#include "releases/last_good.h"
 #include "releases/record.h"
 
 extern const struct mu_plugin MU_PLUGIN_SYMBOL(extension_projects);
 static const struct mu_plugin *const plugin = &MU_PLUGIN_SYMBOL(extension_projects);
 
 #define SECRET_VALUE "hunter"
+#define SCHEDULE "\"schedules\": [{\"id\": \"s\", \"cron\": \"0 * * * *\"}]"
 
 struct mu_timer {
     uint64_t due_ms;
@@ -70,6 +72,7 @@ static struct {
     const struct job *jobs[2];       /* shop.old and shop.report */
     MU_VEC(int) values;              /* of the secret; the index is the version */
     int64_t current_value;
+    unsigned passed; /* a bit for each release whose deployment has succeeded */
 } w;
 
 static int64_t next_version(void)
@@ -225,6 +228,7 @@ static void judge_deployment(void)
     if (v->result == MU_RELEASE_RUNNING &&
         w.verdicts[number_of(v->app->cmd)] != WORLD_FAILS) {
         v->result = MU_RELEASE_SUCCEEDED;
+        w.passed |= 1u << number_of(v->app->cmd);
         tell_of_deployment(MU_EV_DEPLOYMENT_SUCCESS);
         return;
     }
@@ -750,11 +754,12 @@ static void begin_exchange(struct mu_http_exchange *x)
 
 void world_submit(struct mu_http_exchange *x, int release)
 {
-    (void)snprintf(x->body, sizeof(x->body),
-                   "{\"definitions\": [{\"id\": \"/shop/web\", \"cmd\": \"%d\"}],"
-                   " \"jobs\": [{\"id\": \"shop.report\", \"run\": {\"cmd\": \"%d\"}}],"
-                   " \"secrets\": {\"shop/key\": \"" SECRET_VALUE "%d\"}}",
-                   release, release, release);
+    (void)snprintf(
+        x->body, sizeof(x->body),
+        "{\"definitions\": [{\"id\": \"/shop/web\", \"cmd\": \"%d\"}],"
+        " \"jobs\": [{\"id\": \"shop.report\", \"run\": {\"cmd\": \"%d\"}," SCHEDULE "}],"
+        " \"secrets\": {\"shop/key\": \"" SECRET_VALUE "%d\"}}",
+        release, release, release);
     begin_exchange(x);
     rel_submission_begin(w.leader, x);
 }
@@ -787,6 +792,22 @@ struct world_state world_look(void)
     return s;
 }
 
+struct world_run world_scheduled_run(void)
+{
+    const struct job *job = w.jobs[1];
+    mu_auto_free char *current = mu_xasprintf("%d", (int)w.current_value);
+    const char *secret = current;
+    assert_true(rel_last_good_job(w.leader, job, &job) <= JOB_GOOD_IS_EARLIER);
+    assert_true(rel_last_good_secret(w.leader, "shop/key", current, job, 0, &secret) <=
+                JOB_GOOD_IS_EARLIER);
+    return (struct world_run){number_of(job->task->cmd), w.values.v[number_of(secret)]};
+}
+
+bool world_has_passed(int release)
+{
+    return (w.passed & 1u << release) != 0;
+}
+
 void world_begin(uint64_t seed, const enum world_verdict verdicts[WORLD_RELEASES])
 {
     memset(&w, 0, sizeof(w));
@@ -794,9 +815,9 @@ void world_begin(uint64_t seed, const enum world_verdict verdicts[WORLD_RELEASES
     w.verdicts = verdicts;
     MU_VEC_PUSH(&w.values, 1);
     for (size_t i = 0; i < 2; i++) {
-        mu_auto_free char *text =
-            mu_xasprintf("{\"job\": {\"id\": \"shop.%s\", \"run\": {\"cmd\": \"1\"}}}",
-                         i == 0 ? "old" : "report");
+        mu_auto_free char *text = mu_xasprintf(
+            "{\"job\": {\"id\": \"shop.%s\", \"run\": {\"cmd\": \"1\"}," SCHEDULE "}}",
+            i == 0 ? "old" : "report");
         struct job *job = prj_job_copy_decode(text, strlen(text));
         job->version_ms = next_version();
         w.jobs[i] = job;

@@ -43,6 +43,12 @@ void world_kill_leader(void);
 void world_submit(struct mu_http_exchange *x, int release);
 void world_roll_back(struct mu_http_exchange *x);
 struct world_state world_look(void);
+/* The releases whose job and secret a scheduled run would get now. */
+struct world_run {
+    int job, secret;
+};
+struct world_run world_scheduled_run(void);
+bool world_has_passed(int release);
 const struct prj_book *world_book(void);
 
 #endif

@@ -59,6 +59,10 @@ static const char *find_violation(const struct story *story, const struct client
     if (s.job != s.app || s.secret != s.app || s.pinned != s.app) {
         return "the parts have different releases";
     }
+    const struct world_run run = world_scheduled_run();
+    if (!hangs && (run.job != s.app || run.secret != s.app)) {
+        return "scheduled runs stay behind a finished release";
+    }
     if (!hangs && (s.has_old_job != (s.app == 1) || s.unfinished_records > 0)) {
         return "the release has not finished its work";
     }
@@ -94,6 +98,13 @@ static unsigned run_story(const struct story *story, uint64_t seed, struct death
             step_client(&c, is_idle);
         }
         is_idle = !world_step();
+        const struct world_run run = world_scheduled_run();
+        if (!world_has_passed(run.job) || !world_has_passed(run.secret)) {
+            fail_msg("%s: a scheduled run is untested. Seed %d, deaths %u %u %u, step "
+                     "%u, job %d, secret %d",
+                     story->name, (int)seed, d.client, d.leader, d.next_leader, step,
+                     run.job, run.secret);
+        }
     }
     const char *violation =
         step < STEPS_MAX ? find_violation(story, &c) : "it never ends";
@@ -116,6 +127,7 @@ static void each_death_leaves_one_whole_release(void **state)
         {"refusal", "2", {[2] = WORLD_IS_REFUSED}, 1, 0},
         {"fix during the rollback", "23", {[2] = WORLD_FAILS}, 3, 0},
         {"fix of a stuck release", "23", {[2] = WORLD_HANGS}, 3, 3},
+        {"stuck fix", "23", {[2] = WORLD_HANGS, [3] = WORLD_HANGS}, 3, 3},
         {"failed fix", "23", {[2] = WORLD_HANGS, [3] = WORLD_FAILS}, 1, 0},
         {"fix that fails late", "23", {[2] = WORLD_HANGS, [3] = WORLD_FAILS_LATE}, 1, 0},
         {"rollback", "2.3.r", {0}, 1, 4},
@@ -176,10 +188,33 @@ static void the_versions_of_an_app_tell_its_fate(void **state)
     }
 }
 
+static void only_an_open_deployment_holds_scheduled_runs_back(void **state)
+{
+    static const struct {
+        struct rel_state state;
+        bool changes_no_app, is_untested;
+    } rows[] = {
+        {{REL_CHANGING, REL_UNDECIDED}, false, true},
+        {{REL_CHANGING, REL_UNDECIDED}, true, false},
+        {{REL_DEPLOYING, REL_UNDECIDED}, false, true},
+        {{REL_DEPLOYING, REL_UNDECIDED}, true, false},
+        {{REL_REVERTING, REL_ROLLED_BACK}, true, true},
+        {{REL_PRUNING, REL_SUCCEEDED}, false, false},
+        {{REL_DONE, REL_FAILED}, false, false},
+        {{REL_DONE, REL_REPLACED}, false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        assert_int_equal(rel_is_untested(&rows[i].state, rows[i].changes_no_app),
+                         rows[i].is_untested);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_versions_of_an_app_tell_its_fate),
+        cmocka_unit_test(only_an_open_deployment_holds_scheduled_runs_back),
         cmocka_unit_test(each_death_leaves_one_whole_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -95,11 +95,12 @@ static json_t *encode_changes(const struct rel_changes *c)
     json_t *jobs = json_array();
     for (size_t i = 0; i < c->jobs.count; i++) {
         const struct rel_job *job = &c->jobs.v[i];
-        json_array_append_new(jobs,
-                              json_pack("{s:o*, s:o, s:b}", "before",
-                                        encode_definition(NULL, job->before), "after",
-                                        encode_definition(NULL, job->after), "stopped",
-                                        job->was_stopped));
+        json_int_t before_ms = job->before != NULL ? job->before->version_ms : 0;
+        json_array_append_new(jobs, json_pack("{s:o*, s:I, s:o, s:b}", "before",
+                                              encode_definition(NULL, job->before),
+                                              "beforeVersion", before_ms, "after",
+                                              encode_definition(NULL, job->after),
+                                              "stopped", job->was_stopped));
     }
     return json_pack("{s:o, s:o, s:o, s:o*, s:o, s:o*}", "ids", prj_list_encode(&c->ids),
                      "secretNames", prj_list_encode(&c->secret_names), "deletedApps",
@@ -126,6 +127,9 @@ static bool decode_changes(const json_t *o, struct rel_changes *c)
         MU_VEC_PUSH(&c->jobs, job);
         if (job.after == NULL || (before != NULL && job.before == NULL)) {
             return false;
+        }
+        if (job.before != NULL) {
+            job.before->version_ms = plug_number(item, "beforeVersion");
         }
     }
     return json_is_object(o);

@@ -523,6 +523,7 @@ static struct rel_record *create_record_of_apps(const struct submission *s)
     r->label.commit = mu_xstrdup(s->request.commit);
     r->forces = s->request.forces;
     r->allowed = s->request.allowed;
+    r->progress.plans_no_app_change = !plan_changes(s->app_plan);
     /* With the token, the apps change only as planned, also under the next leader. */
     r->apps.query =
         mu_xasprintf("%s&expect=%s", s->request.options, plug_text(s->app_plan, "token"));

@@ -75,7 +75,8 @@ static enum rel_action step_deploying(struct rel_state *s, const struct rel_fact
     case REL_APPS_SUCCEEDED:
         return enter_phase(s, REL_PRUNING, REL_SUCCEEDED);
     case REL_APPS_REPLACED:
-        return enter_phase(s, REL_DONE, REL_REPLACED);
+        /* Until the successor ends, scheduled runs need the jobs from before both. */
+        return f->has_successor ? REL_WAIT : enter_phase(s, REL_DONE, REL_REPLACED);
     case REL_APPS_FAILED:
         return enter_phase(s, REL_DONE, REL_FAILED);
     case REL_APPS_BACK:
@@ -136,4 +137,11 @@ enum rel_action rel_step(struct rel_state *s, const struct rel_facts *f)
 bool rel_is_writing(const struct rel_state *s)
 {
     return (MU_SM_TO(s->phase) & REL_WRITING_PHASES) != 0;
+}
+
+bool rel_is_untested(const struct rel_state *s, bool changes_no_app)
+{
+    /* No deployment tests a release without apps. And after a failure without a rollback,
+     * the apps keep the new definitions, so the jobs follow them. */
+    return s->phase == REL_REVERTING || (s->result == REL_UNDECIDED && !changes_no_app);
 }

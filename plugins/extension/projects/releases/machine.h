@@ -93,5 +93,7 @@ struct rel_facts {
 enum rel_action rel_step(struct rel_state *s, const struct rel_facts *f);
 /* Is the release changing jobs and secrets? No release that shares any may begin then. */
 bool rel_is_writing(const struct rel_state *s);
+/* Must scheduled runs keep the jobs and secrets that the release replaces? */
+bool rel_is_untested(const struct rel_state *s, bool changes_no_app);
 
 #endif

@@ -375,7 +375,9 @@ int rel_observe(const struct rel_record *r, struct rel_observation *out)
     }
     if (r->state.phase == REL_DEPLOYING) {
         out->facts.apps = own.is_running ? REL_APPS_DEPLOYING : fate_of_release(r);
-        out->facts.has_successor = out->facts.apps == REL_APPS_BACK && has_successor(r);
+        out->facts.has_successor =
+            (out->facts.apps == REL_APPS_BACK || out->facts.apps == REL_APPS_REPLACED) &&
+            has_successor(r);
         return 0;
     }
     if (r->state.phase == REL_CHANGING && r->progress.may_have_changed_apps) {

@@ -40,10 +40,11 @@ struct rel_progress {
     enum rel_action in_flight;
     bool was_refused[REL_ACTION_COUNT];
     bool may_have_changed_apps, has_changed_apps;
-    size_t changes_bytes; /* in their stored form */
-    bool lacks_space;     /* in the store, so the record is only in memory */
-    bool is_abandoned;    /* the leadership has ended while a command was in flight */
-    char *why;            /* what it waits for; NULL: only for its next commit */
+    bool plans_no_app_change; /* known before `is_adopted` of the record */
+    size_t changes_bytes;     /* in their stored form */
+    bool lacks_space;         /* in the store, so the record is only in memory */
+    bool is_abandoned;        /* the leadership has ended while a command was in flight */
+    char *why;                /* what it waits for; NULL: only for its next commit */
     /* The results of the last command and of the refused one, and the waiting request. */
     struct rel_response response, refusal;
     rel_response_cb respond;

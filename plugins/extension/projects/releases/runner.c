@@ -276,6 +276,7 @@ static void begin_deploying(struct rel_record *r, const struct rel_observation *
 {
     mu_pairs_copy(&r->watched, &o->watched);
     r->is_adopted = o->is_adopted;
+    r->progress.plans_no_app_change = false;
     rel_booking_commit(r);
     rel_job_files_follow(r);
     if (r->progress.has_changed_apps) {
