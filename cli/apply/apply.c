@@ -170,6 +170,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
                                       "0.4.0") == NULL,
         .has_changed = cli_applying_changes(&a) || a.has_sent_files,
+        .release = mu_xstrdup(a.release),
         .diff = json_incref(a.diff),
         .job_diff = json_incref(a.job_diff),
         .deployment = json_incref(json_object_get(a.result, "deploymentId"))};
@@ -183,6 +184,9 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         status = confirm_release(&a);
     } else if (a.has_sent_files && status != CLI_UNREACHABLE) {
         cli_replaced_report(s, a.sources.stack.folders);
+    }
+    if (status == CLI_FAILED || status == CLI_CONFLICT) {
+        cli_submission_report_failure(s, a.release, NULL);
     }
     cli_planning_forget(&a);
     cli_sources_release(&a.sources);
@@ -203,6 +207,7 @@ void cli_applied_release(struct cli_applied *applied)
     json_decref(applied->diff);
     json_decref(applied->job_diff);
     json_decref(applied->deployment);
+    free(applied->release);
 }
 
 int cli_apply(struct cli_session *s)

@@ -18,6 +18,7 @@ struct cli_applied {
     bool has_changed;
     json_t *diff, *job_diff;
     json_t *deployment; /* the id of its own one */
+    char *release;      /* the id of its record; NULL: none */
 };
 int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out);
 void cli_applied_release(struct cli_applied *applied);

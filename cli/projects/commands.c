@@ -116,12 +116,16 @@ static void add_release_row(struct cli_table *t, const char *id, const json_t *r
     const json_t *ahead = json_object_get(release, "ahead");
     mu_auto_free char *names = cli_joined(ahead);
     mu_auto_free char *exception = mu_xasprintf(", ahead for its data: %s", names);
+    const json_t *unready = json_object_get(release, "unready");
+    mu_auto_free char *unready_names = cli_joined(unready);
     cli_table_addf(t, CLI_BOLD, "%d", (int)cli_integer(release, "number"));
     cli_table_addf(t,
                    cli_is(release, "outcome", "succeeded") ? CLI_GREEN
                    : cli_is(release, "outcome", "failed")  ? CLI_RED
                                                            : CLI_YELLOW,
-                   "%s%s%s", cli_text(release, "outcome"),
+                   "%s%s%s%s%s%s", cli_text(release, "outcome"),
+                   unready != NULL ? ", deployed" : "",
+                   unready_names[0] != '\0' ? ", not ready: " : "", unready_names,
                    has_project_flag(release, "rolledBack") ? ", rolled back" : "",
                    json_array_size(ahead) > 0 ? exception : "");
     cli_table_add(t, CLI_PLAIN,

@@ -2,6 +2,7 @@
 #include "cli/verbs/health.h"
 
 #include "base/alloc.h"
+#include "cli/apply/submission.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
@@ -12,6 +13,7 @@ struct health_wait {
     struct verb *v;
     const json_t *services; /* the keys are the names of the selected services */
     struct cli_status_line line;
+    struct mu_strings failed, awaited; /* the ids, at the last look */
 };
 
 /* The list of apps does not say whether an app has a health check. */
@@ -60,17 +62,24 @@ static int look_at_services(void *arg)
     }
     size_t i;
     const json_t *row, *awaited = NULL;
+    mu_strings_release(&w->awaited);
     json_array_foreach (apps, i, row) {
         const char *name = verb_service_name(w->v, cli_text(row, "id"));
         if (json_object_get(w->services, name) == NULL) {
             continue;
         }
         status = look_at_service(w, row);
-        if (status == CLI_LOOK_AGAIN) {
+        if (status == CLI_FAILED) {
+            mu_strings_add(&w->failed, cli_text(row, "id"));
+        } else if (status == CLI_LOOK_AGAIN) {
             awaited = row;
+            mu_strings_add(&w->awaited, cli_text(row, "id"));
         } else if (status != CLI_DONE) {
             return status;
         }
+    }
+    if (w->failed.count > 0) {
+        return CLI_FAILED;
     }
     if (awaited == NULL) {
         return CLI_DONE;
@@ -83,7 +92,7 @@ static int look_at_services(void *arg)
     return CLI_LOOK_AGAIN;
 }
 
-int verb_await_health(struct verb *v)
+int verb_await_health(struct verb *v, const char *release)
 {
     json_auto_t *services = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
     struct health_wait w = {.v = v, .services = services};
@@ -96,5 +105,11 @@ int verb_await_health(struct verb *v)
             v->s,
             "Not all services are healthy yet. 'muster compose why' explains them.");
     }
+    const struct mu_strings *unready = status == CLI_TIMED_OUT ? &w.awaited : &w.failed;
+    for (size_t i = 0; i < unready->count; i++) {
+        cli_submission_report_failure(v->s, release, unready->v[i]);
+    }
+    mu_strings_release(&w.failed);
+    mu_strings_release(&w.awaited);
     return status;
 }

@@ -7,7 +7,8 @@
 #include "cli/verbs/project.h"
 
 /* Wait until the services run, and those with a health check are healthy. Fails if one is
- * unhealthy, keeps failing, or has no host. */
-int verb_await_health(struct verb *v);
+ * unhealthy, keeps failing, or has no host. Then, and after a timeout, `release` is
+ * recorded as failed. It may be NULL. */
+int verb_await_health(struct verb *v, const char *release);
 
 #endif

@@ -8,6 +8,7 @@
 #include "cli/apply/apply.h"
 #include "cli/apply/diff.h"
 #include "cli/apply/diff_text.h"
+#include "cli/apply/submission.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/definition.h"
@@ -158,6 +159,9 @@ static int run_named_jobs(struct verb *v, const struct cli_applied *applied)
             v->s->out = v->s->err;
             status = cli_run_and_follow(v->s, job, NULL, NULL);
         }
+        if (status != CLI_DONE && status != CLI_INTERRUPTED) {
+            cli_submission_report_failure(v->s, applied->release, job);
+        }
     }
     return status;
 }
@@ -182,7 +186,7 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
     status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
     status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
     if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {
-        status = verb_await_health(v);
+        status = verb_await_health(v, applied.release);
     }
     if (status == CLI_DONE && !verb_has(v, CLI_JSON)) {
         verb_print_summary(v, &applied);

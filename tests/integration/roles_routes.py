@@ -140,6 +140,7 @@ POST /muster/turns =400
 POST /muster/folders =400
 POST /muster/projects =400
 POST /muster/releases /muster/releases?dryRun=true <apply
+POST /muster/releases/{id}/failure =404
 POST /muster/projects/{id...} =400
 PUT /muster/projects/{id...} /muster/projects/$g =400
 PATCH /muster/projects/{id...} =400

@@ -108,6 +108,11 @@ def a_refused_release_changes_nothing():
         release = people_kit.expect(200, c.api, "POST", ROUTE, first, ci)
         has(result(c, release), "succeeded", "a deployer releases its group")
         people_kit.expect(404, c.api, "GET", f"{ROUTE}/{release['release']}", None, people_kit.bearer(people_kit.token(c.api, "other", "deployer", apps="/other")))
+        failure = f"{ROUTE}/{release['release']}/failure"
+        people_kit.expect(404, c.api, "POST", failure, {}, people_kit.bearer(people_kit.token(c.api, "peer", "deployer", apps="/shop")))
+        people_kit.expect(400, c.api, "POST", failure, {"unready": 1}, ci)
+        people_kit.expect(200, c.api, "POST", failure, {"unready": "/shop/web"}, ci)
+        has((result(c, release), story(c), project(c)["release"]["unready"]), ("failed", ["1 apply failed"], ["/shop/web"]), "only its author marks a release as failed")
         second = {"definitions": [{**web, "cmd": "new"}], "jobs": [{**job, "description": "new"}], "secrets": {"shop/key": "2"}}
         for status, query, wrong in [
                 (403, "", {"secrets": {"shop/key": "2", "other/key": "2"}}), (403, "", {"jobs": [{**job, "id": "other.report"}]}),

@@ -248,7 +248,7 @@ static const struct wording {
     {.method = "*", .path = "/v[12]/@(apps|groups|pods|jobs)*"},
     {.method = "*", .path = "/@(v0/scheduled-jobs|ui/|muster/jobs|muster/images/)*"},
     {.method = "*", .path = "/muster/@(apply|turns|folders|image-facts|network/check)"},
-    {.method = "*", .path = "/muster/releases"},
+    {.method = "*", .path = "/muster/releases*"},
     {.method = "*", .path = "/muster/@(approvals|users|tokens|people/|projects)*"},
     {.method = "@(GET|OPTIONS)", .path = "*"},
 };

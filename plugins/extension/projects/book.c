@@ -179,6 +179,7 @@ static void note_step(struct prj_release *r, const struct prj_fact *f)
     if (f->deployment != NULL || r->deployment == NULL || r->outcome == PRJ_INTERRUPTED) {
         r->outcome = PRJ_RUNNING;
         mu_text_set(&r->reason, NULL);
+        mu_strings_release(&r->unready);
     }
 }
 
@@ -230,7 +231,8 @@ static void close_intent(struct prj_book *b, const struct prj_fact *f)
     const struct prj_release *last = prj_book_numbered(b, b->last_number);
     /* The same definitions get another attempt. */
     bool is_retry = f->deployment != NULL && last != NULL &&
-                    (last->outcome == PRJ_FAILED || last->outcome == PRJ_INTERRUPTED) &&
+                    (last->outcome == PRJ_FAILED || last->outcome == PRJ_FLAWED ||
+                     last->outcome == PRJ_INTERRUPTED) &&
                     !last->is_undone;
     if (!MU_ID_EMPTY(f->label.id)) {
         struct prj_release *own = find_labelled(b, &f->label);
@@ -265,6 +267,7 @@ record_late_failure(struct prj_book *b, struct prj_member *m, const struct prj_f
     }
     r->is_undone = true;
     r->outcome = PRJ_FAILED;
+    mu_strings_release(&r->unready);
     mu_text_set(&r->reason, f->failure);
     m->applied_ms = f->at_ms;
     return true;
@@ -449,6 +452,8 @@ void prj_book_record_revert(struct prj_book *b,
         if (was_refused) {
             r->outcome = PRJ_FAILED;
             mu_text_set(&r->reason, "The leader has refused its apps.");
+        } else if (r->outcome == PRJ_FLAWED) {
+            r->outcome = PRJ_FAILED;
         } else if (r->outcome == PRJ_SUCCEEDED) {
             r->outcome = PRJ_CANCELLED;
         }
@@ -457,6 +462,28 @@ void prj_book_record_revert(struct prj_book *b,
             set_origin(prj_book_member(b, before->key), before->value);
         }
     }
+}
+
+void prj_release_record_flaw(struct prj_release *r, const char *id)
+{
+    if (!prj_is_deployed(r) || r->is_undone) {
+        return;
+    }
+    r->outcome = PRJ_FLAWED;
+    if (id != NULL && !plug_is_listed(&r->unready, id)) {
+        mu_strings_add(&r->unready, id);
+    }
+    /* Older clients show only this sentence. */
+    free(r->reason);
+    if (r->unready.count == 0) {
+        r->reason = mu_xstrdup("It stays deployed, but its command reported an error.");
+        return;
+    }
+    const char *first = r->unready.v[0];
+    r->reason = mu_xasprintf(
+        "It stays deployed, but %s %s.%s", first,
+        prj_is_job(first) ? "failed" : "was not ready",
+        r->unready.count > 1 ? " Other services were not ready either." : "");
 }
 
 void prj_secret_changes_add(struct prj_secret_changes *all,
@@ -506,6 +533,7 @@ void prj_book_drop_oldest(struct prj_book *b)
     free(r->reason);
     free(r->record);
     prj_secret_changes_release(&r->secrets);
+    mu_strings_release(&r->unready);
     mu_pairs_release(&r->origins);
     mu_pairs_release(&r->origins_before);
     MU_VEC_REMOVE(&b->releases, 0);

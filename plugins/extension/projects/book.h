@@ -23,7 +23,10 @@ enum prj_outcome {
     PRJ_SUCCEEDED,
     PRJ_FAILED,
     PRJ_CANCELLED,
-    PRJ_INTERRUPTED
+    PRJ_INTERRUPTED,
+    /* The deployment has succeeded and stays, but something does not work. Clients and
+     * the store call this `failed`, which older versions understand. */
+    PRJ_FLAWED
 };
 enum prj_event {
     PRJ_UPDATED,
@@ -80,6 +83,8 @@ struct prj_release {
     bool is_undone;  /* the scheduler has taken its apps back */
     bool is_removal; /* by `remove` or `delete` */
     MU_VEC(struct prj_change) changes;
+    struct mu_strings
+        unready; /* with PRJ_FLAWED: the members that did not work, if known */
     /* Only a release that has come with a record has the rest. */
     char *record;
     struct prj_secret_changes secrets;
@@ -160,6 +165,11 @@ static inline bool prj_is_preview(const struct prj_book *b)
     return b->preview.expires_ms != 0 && !b->preview.is_pending;
 }
 
+static inline bool prj_is_deployed(const struct prj_release *r)
+{
+    return r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_FLAWED;
+}
+
 static inline bool prj_is_job(const char *id)
 {
     return id[0] != '/';
@@ -191,6 +201,10 @@ bool prj_book_record_origin(struct prj_book *b,
 void prj_book_record_revert(struct prj_book *b,
                             const struct prj_label *label,
                             bool was_refused);
+/* Make a deployed release PRJ_FLAWED, and leave any other alone. `id` names an app that
+ * is not ready or a job that has failed. NULL: the client has failed for another reason.
+ */
+void prj_release_record_flaw(struct prj_release *r, const char *id);
 /* Lend the origin that a member had after this release. NULL: none. */
 const char *
 prj_book_origin_at(const struct prj_book *b, const struct prj_member *m, uint32_t number);

@@ -351,7 +351,7 @@ static bool has_lost_its_reason(const struct prj_project *j)
     const struct prj_book *b = &j->book;
     const struct prj_release *r = prj_book_numbered(b, b->intent.number);
     if (b->chore == PRJ_DROP_JOBS) {
-        return !b->intent.is_closed || (r != NULL && r->outcome != PRJ_SUCCEEDED);
+        return !b->intent.is_closed || (r != NULL && !prj_is_deployed(r));
     }
     bool has = false;
     for (size_t i = 0; b->chore != PRJ_RESUME_JOBS && i < j->survey.apps.count; i++) {

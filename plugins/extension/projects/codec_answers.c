@@ -175,6 +175,20 @@ static json_t *origin_value(const struct answering *a, const struct prj_release 
     return all;
 }
 
+json_t *prj_unready_answer(const struct prj_release *r, const struct plug_viewer *v)
+{
+    if (r->outcome != PRJ_FLAWED || r->is_undone) {
+        return NULL;
+    }
+    json_t *ids = json_array();
+    for (size_t i = 0; i < r->unready.count; i++) {
+        if (prj_may_see(v, r->unready.v[i])) {
+            json_array_append_new(ids, plug_string(r->unready.v[i]));
+        }
+    }
+    return ids;
+}
+
 /* NULL: the release has changed only what the reader may not see. */
 static json_t *
 release_value(struct answering *a, const struct prj_release *r, bool with_changes)
@@ -203,15 +217,18 @@ release_value(struct answering *a, const struct prj_release *r, bool with_change
     if (hidden > 0 && hidden == r->changes.count) {
         return NULL;
     }
+    json_t *unready = prj_unready_answer(r, a->v);
+    bool shows_reason = hidden == 0 && json_array_size(unready) == r->unready.count;
     return json_pack(
-        "{s:o, s:o, s:s, s:o*, s:o*, s:o*, s:s*, s:s, s:o*, s:b, s:O*, s:O, s:O, s:o*}",
+        "{s:o, s:o, s:s, s:o*, s:o*, s:o*, s:s*, s:s, s:o*, s:b, s:O*, s:O, s:o*, s:O, "
+        "s:o*}",
         "number", json_integer(r->number), "at", time_value(r->at_ms), "kind",
         prj_kind_names[r->kind], "author", optional_text(r->author), "commit",
         optional_text(r->commit), "restores", optional_number(r->restores),
         "deploymentId", r->deployment, "outcome", prj_outcome_names[r->outcome], "reason",
-        optional_text(hidden == 0 ? r->reason : NULL), "rolledBack", r->is_undone,
-        "changes", changes, "ahead", ahead, "secrets", secrets, "origin",
-        with_changes && hidden == 0 ? origin_value(a, r) : NULL);
+        optional_text(shows_reason ? r->reason : NULL), "rolledBack", r->is_undone,
+        "changes", changes, "ahead", ahead, "unready", unready, "secrets", secrets,
+        "origin", with_changes && hidden == 0 ? origin_value(a, r) : NULL);
 }
 
 /* ---- projects ---- */

@@ -28,5 +28,7 @@ int prj_status_of_code(int code);
 #define PRJ_DEPLOYMENT_IN_THE_WAY                                                        \
     "A running deployment is in the way. Wait for it to finish, or add "                 \
     "--cancel-deployments."
+/* The `unready` of a release. NULL: it has none, because it is not PRJ_FLAWED. */
+json_t *prj_unready_answer(const struct prj_release *r, const struct plug_viewer *v);
 
 #endif

@@ -35,6 +35,8 @@ PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
     F(TEXT, deployment)                                                                  \
     F(TEXT, reason)                                                                      \
     F(TEXT, record)                                                                      \
+    F(FLAG, flawed)                                                                      \
+    F(LIST, unready)                                                                     \
     F(LIST, secrets)                                                                     \
     F(MAP, origins)                                                                      \
     F(MAP, originsBefore)                                                                \
@@ -82,7 +84,7 @@ const char *const prj_kind_names[] = {"change",  "apply",    "edit",
                                       "restart", "rollback", NULL};
 const char *const prj_outcome_names[] = {"unknown",     "running", "paused",
                                          "succeeded",   "failed",  "cancelled",
-                                         "interrupted", NULL};
+                                         "interrupted", "failed",  NULL};
 const char *const prj_event_names[] = {"update", "create", "restart", "delete", NULL};
 static const char *const chore_names[] = {"none", "resume",   "drop", "remove",
                                           "part", "rollback", NULL};
@@ -130,6 +132,10 @@ static json_t *encode_release(const struct prj_release *r)
     prj_put_flag(o, RELEASE.partial, r->is_partial);
     prj_put_flag(o, RELEASE.undone, r->is_undone);
     prj_put_flag(o, RELEASE.removal, r->is_removal);
+    if (r->outcome == PRJ_FLAWED) {
+        prj_put_flag(o, RELEASE.flawed, true);
+        plug_set(o, RELEASE.unready, prj_list_encode(&r->unready));
+    }
     prj_put_text(o, RELEASE.record, r->record);
     plug_set(o, RELEASE.secrets, prj_secret_changes_encode(&r->secrets));
     plug_set(o, RELEASE.origins, prj_map_encode(&r->origins));
@@ -158,6 +164,11 @@ static struct prj_release decode_release(const json_t *o)
                             .is_undone = plug_get_flag(o, RELEASE.undone),
                             .is_removal = plug_get_flag(o, RELEASE.removal),
                             .record = prj_take_text(o, RELEASE.record)};
+    /* An older leader keeps the flag, whatever it does to the release. */
+    if (plug_get_flag(o, RELEASE.flawed) && r.outcome == PRJ_FAILED && !r.is_undone) {
+        r.outcome = PRJ_FLAWED;
+        prj_list_decode(plug_get(o, RELEASE.unready), &r.unready);
+    }
     prj_secret_changes_decode(plug_get(o, RELEASE.secrets), &r.secrets);
     prj_map_decode(plug_get(o, RELEASE.origins), &r.origins);
     prj_map_decode(plug_get(o, RELEASE.originsBefore), &r.origins_before);

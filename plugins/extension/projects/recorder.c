@@ -366,6 +366,12 @@ static void settle_stops(struct prj_project *j)
 
 /* ---- outcomes ---- */
 
+static bool is_own_version(const struct prj_version *v, const struct prj_release *r)
+{
+    return r->deployment != NULL ? plug_same_text(v->made_by, r->deployment)
+                                 : v->app->version_ms == r->version_ms;
+}
+
 /* Returns false if the release has no version that is kept. */
 static bool judge_by_versions(const struct prj_survey *s, struct prj_release *r)
 {
@@ -374,9 +380,7 @@ static bool judge_by_versions(const struct prj_survey *s, struct prj_release *r)
     for (size_t i = 0; i < s->apps.count; i++) {
         for (size_t k = 0; k < s->apps.v[i].versions.count; k++) {
             const struct prj_version *v = &s->apps.v[i].versions.v[k];
-            bool is_own = r->deployment != NULL
-                              ? plug_same_text(v->made_by, r->deployment)
-                              : v->app->version_ms == r->version_ms;
+            bool is_own = is_own_version(v, r);
             if (is_own && v->result < MU_COUNT_OF(has)) {
                 has[v->result] = has_any = true;
             }
@@ -451,6 +455,18 @@ static void judge_release(const struct recording *w, struct prj_release *r)
     }
 }
 
+static void find_unready_apps(const struct prj_survey *s, struct prj_release *r)
+{
+    for (size_t i = 0; i < s->apps.count; i++) {
+        for (size_t k = 0; k < s->apps.v[i].versions.count; k++) {
+            const struct prj_version *v = &s->apps.v[i].versions.v[k];
+            if (v->is_unready && is_own_version(v, r)) {
+                prj_release_record_flaw(r, v->app->id);
+            }
+        }
+    }
+}
+
 static void end_cancelled_removal(struct prj_book *b, const struct prj_release *r)
 {
     if (b->chore != PRJ_REMOVE_PART || !r->is_removal || r->outcome != PRJ_CANCELLED) {
@@ -482,6 +498,26 @@ static bool was_completed_later(const struct prj_survey *s, const struct prj_rel
         }
     }
     return was && has_later;
+}
+
+static void settle_outcomes(const struct recording *w)
+{
+    struct prj_project *j = w->j;
+    for (size_t i = 0; i < j->book.releases.count; i++) {
+        struct prj_release *r = &j->book.releases.v[i];
+        bool was_open = r->outcome == PRJ_RUNNING || r->outcome == PRJ_PAUSED;
+        if (was_open) {
+            judge_release(w, r);
+            end_cancelled_removal(&j->book, r);
+        }
+        if (r->number == j->book.last_number && was_completed_later(&j->survey, r)) {
+            r->outcome = PRJ_SUCCEEDED;
+        }
+        /* No event reports a late crash, so the next release may be the first look. */
+        if (was_open || r->number + 1 >= j->book.last_number) {
+            find_unready_apps(&j->survey, r);
+        }
+    }
 }
 
 /* ---- all of it ---- */
@@ -522,16 +558,7 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
             record_apply(&w, n);
         }
     }
-    for (size_t i = 0; i < j->book.releases.count; i++) {
-        struct prj_release *r = &j->book.releases.v[i];
-        if (r->outcome == PRJ_RUNNING || r->outcome == PRJ_PAUSED) {
-            judge_release(&w, r);
-            end_cancelled_removal(&j->book, r);
-        }
-        if (r->number == j->book.last_number && was_completed_later(&j->survey, r)) {
-            r->outcome = PRJ_SUCCEEDED;
-        }
-    }
+    settle_outcomes(&w);
     if (j->operation == NULL) {
         settle_stops(j);
     }

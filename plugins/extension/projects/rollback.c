@@ -413,7 +413,15 @@ static int plan_way_back(struct way_back w, uint32_t target, struct mu_error *er
 
 static bool was_completed(const struct prj_release *r)
 {
-    return !r->is_undone && (r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_UNKNOWN);
+    return !r->is_undone && (prj_is_deployed(r) || r->outcome == PRJ_UNKNOWN);
+}
+
+/* A broken version must not cost the other services their way back. It does no harm if it
+ * had no working predecessor, or if the app still has it. */
+static bool is_harmless(const struct prj_app *a, const struct prj_version *v)
+{
+    return v->ended_unready ||
+           (v->is_unready && v->app->last_config_ms == a->now->last_config_ms);
 }
 
 /* Each app that r has changed must be known good, as far as its version is still kept.
@@ -426,7 +434,8 @@ static bool left_known_good_apps(const struct prj_project *j, const struct prj_r
             const struct prj_version *v = &a->versions.v[k];
             /* A later `start` may have completed a version that `stop` has cancelled. */
             if (v->app->version_ms == r->version_ms && v->app->instances > 0 &&
-                !v->is_known_good && v->result != MU_RELEASE_CANCELLED) {
+                !v->is_known_good && v->result != MU_RELEASE_CANCELLED &&
+                !is_harmless(a, v)) {
                 return false;
             }
         }

@@ -91,6 +91,15 @@ struct surveying {
     size_t member_count;
 };
 
+/* The view shows a version that crashes after its deployment as failed. */
+static bool is_unready_version(const struct mu_app_row *row)
+{
+    bool has_ended =
+        row->release == MU_RELEASE_SUCCEEDED || row->release == MU_RELEASE_FAILED;
+    return row->ended_unready ||
+           (has_ended && !row->is_known_good && row->app->instances > 0);
+}
+
 static void survey_version(void *arg, const void *data)
 {
     struct prj_app *a = arg;
@@ -101,6 +110,8 @@ static void survey_version(void *arg, const void *data)
         .number = row->number,
         .result = row->release,
         .is_known_good = row->is_known_good,
+        .ended_unready = row->ended_unready,
+        .is_unready = is_unready_version(row),
         .is_undo = row->is_undo,
         .is_kept_for_data = row->is_kept_for_data,
         .is_behind_data = row->is_behind_data,

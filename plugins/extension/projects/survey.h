@@ -26,6 +26,8 @@ struct prj_version {
     bool is_known_good, is_undo, is_kept_for_data,
         is_behind_data; /* of struct mu_app_row */
     bool went_back_by_itself;
+    bool ended_unready;
+    bool is_unready; /* it has ended so, or has crashed just after its deployment */
 };
 
 struct prj_app {

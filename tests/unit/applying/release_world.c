@@ -18,6 +18,7 @@
 #include "releases/codec_submission.h"
 #include "releases/last_good.h"
 #include "releases/record.h"
+#include "rollback.h"
 
 extern const struct mu_plugin MU_PLUGIN_SYMBOL(extension_projects);
 static const struct mu_plugin *const plugin = &MU_PLUGIN_SYMBOL(extension_projects);
@@ -205,6 +206,7 @@ static void deploy(int release, int64_t pin, struct mu_uuid deployment)
     struct version v = {
         .app = mu_app_create(), .made_by = deployment, .result = MU_RELEASE_RUNNING};
     v.app->id = mu_xstrdup("/shop/web");
+    v.app->instances = 1;
     v.app->cmd = mu_xasprintf("%d", release);
     v.app->version_ms = v.app->last_config_ms = next_version();
     prj_expect_version(&v.app->secret_versions, "shop/key", pin);
@@ -252,16 +254,23 @@ static int list_versions(size_t max, mu_row_cb cb, void *arg)
         const struct mu_release_failure failure = {.reason = "It crashed.",
                                                    .rollback_id = v->rollback.s};
         bool has_failed = v->result == MU_RELEASE_FAILED;
-        cb(arg, &(struct mu_app_row){.app = v->app,
-                                     .number = (uint32_t)(w.versions.count - i),
-                                     .release = v->result,
-                                     .made_by = v->made_by.s,
-                                     .is_undo = v->is_undo,
-                                     .author = v->is_undo ? NULL : "ci",
-                                     .deployment_count = v->result == MU_RELEASE_RUNNING,
-                                     .is_known_good = v->result == MU_RELEASE_SUCCEEDED,
-                                     .release_failure = has_failed ? &failure : NULL,
-                                     .rollback = has_failed ? MU_ROLLBACK_AUTOMATIC : 0});
+        enum world_verdict verdict = w.verdicts[number_of(v->app->cmd)];
+        bool has_ended = v->result == MU_RELEASE_SUCCEEDED;
+        bool is_unready = has_ended && verdict == WORLD_ENDS_UNREADY;
+        bool crashes = has_ended && verdict == WORLD_CRASHES_AND_STAYS &&
+                       w.now_ms > (uint64_t)v->app->version_ms + 3000;
+        cb(arg,
+           &(struct mu_app_row){.app = v->app,
+                                .ended_unready = is_unready,
+                                .number = (uint32_t)(w.versions.count - i),
+                                .release = v->result,
+                                .made_by = v->made_by.s,
+                                .is_undo = v->is_undo,
+                                .author = v->is_undo ? NULL : "ci",
+                                .deployment_count = v->result == MU_RELEASE_RUNNING,
+                                .is_known_good = has_ended && !is_unready && !crashes,
+                                .release_failure = has_failed ? &failure : NULL,
+                                .rollback = has_failed ? MU_ROLLBACK_AUTOMATIC : 0});
     }
     return (int)max;
 }
@@ -769,6 +778,12 @@ const struct prj_book *world_book(void)
     struct prj_project *j = prj_project_get(w.leader, "/shop");
     assert_int_equal(prj_catch_up(w.leader, j), 0);
     return &j->book;
+}
+
+uint32_t world_default_rollback(void)
+{
+    (void)world_book();
+    return prj_rollback_default(w.leader, prj_project_get(w.leader, "/shop"));
 }
 
 void world_roll_back(struct mu_http_exchange *x)

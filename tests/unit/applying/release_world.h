@@ -17,6 +17,8 @@ enum world_verdict {
     WORLD_SUCCEEDS,
     WORLD_FAILS,
     WORLD_FAILS_LATE,
+    WORLD_ENDS_UNREADY,
+    WORLD_CRASHES_AND_STAYS, /* after its deployment */
     WORLD_HANGS,
     WORLD_IS_REFUSED
 };
@@ -50,5 +52,6 @@ struct world_run {
 struct world_run world_scheduled_run(void);
 bool world_has_passed(int release);
 const struct prj_book *world_book(void);
+uint32_t world_default_rollback(void);
 
 #endif

@@ -151,6 +151,42 @@ static void each_death_leaves_one_whole_release(void **state)
     print_message("%u runs\n", runs);
 }
 
+static void finish_release_of(int number)
+{
+    struct client c = {.next = (const char[]){(char)('0' + number), '\0'}};
+    for (bool is_idle = false; *c.next != '\0' || !is_idle; is_idle = !world_step()) {
+        step_client(&c, is_idle);
+    }
+}
+
+static void a_release_with_a_broken_service_stays_but_is_no_success(void **state)
+{
+    static const struct {
+        enum world_verdict verdict;
+        enum prj_outcome outcome;
+        uint32_t rollback; /* the default target after a later release */
+    } rows[] = {
+        {WORLD_SUCCEEDS, PRJ_SUCCEEDED, 2},
+        {WORLD_ENDS_UNREADY, PRJ_FLAWED, 2},
+        {WORLD_CRASHES_AND_STAYS, PRJ_FLAWED, 1},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        const enum world_verdict verdicts[WORLD_RELEASES] = {[2] = rows[i].verdict};
+        world_begin(1, verdicts);
+        finish_release_of(2);
+        assert_int_equal(world_scheduled_run().job, 2);
+        assert_false(world_look().has_old_job);
+        finish_release_of(3);
+        world_kill_leader();
+        const struct prj_release *r = prj_book_numbered(world_book(), 2);
+        assert_int_equal(r->outcome, rows[i].outcome);
+        assert_int_equal(r->unready.count, r->outcome == PRJ_FLAWED);
+        assert_int_equal(world_default_rollback(), rows[i].rollback);
+        world_end();
+    }
+}
+
 static void the_versions_of_an_app_tell_its_fate(void **state)
 {
     /* Each letter is a version: it has [s]ucceeded, has [n]ot, or is an [u]ndo. A capital
@@ -215,6 +251,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_versions_of_an_app_tell_its_fate),
         cmocka_unit_test(only_an_open_deployment_holds_scheduled_runs_back),
+        cmocka_unit_test(a_release_with_a_broken_service_stays_but_is_no_success),
         cmocka_unit_test(each_death_leaves_one_whole_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
 
 #include "apps/app_secrets.h"
 #include "codec_records.h"
+#include "kit/texts.h"
 #include "notes.h"
 #include "previews/parents.h"
 #include "recorder.h"
@@ -131,6 +132,33 @@ static void finish_in_book(const struct rel_record *r, struct prj_project *j)
 void rel_booking_finish(const struct rel_record *r)
 {
     rel_booking_update(r, finish_in_book);
+}
+
+static struct prj_release *find_release_of(const struct rel_record *r,
+                                           const struct prj_book *b)
+{
+    for (size_t i = b->releases.count; i-- > 0;) {
+        if (plug_same_text(b->releases.v[i].record, r->label.id.s)) {
+            return &b->releases.v[i];
+        }
+    }
+    return NULL;
+}
+
+void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, void *arg)
+{
+    mu_omap_foreach (e, &r->p->projects) {
+        struct prj_project *j = e->value;
+        if (prj_records_read(r->p, j) < 0 || find_release_of(r, &j->book) == NULL ||
+            prj_catch_up(r->p, j) < 0) {
+            continue;
+        }
+        struct prj_release *release = find_release_of(r, &j->book);
+        if (release != NULL) {
+            cb(arg, &j->book, release);
+            prj_records_write(r->p, j, NULL);
+        }
+    }
 }
 
 bool rel_booking_is_outdated(const struct rel_record *r)

@@ -14,6 +14,12 @@ void rel_booking_finish(const struct rel_record *r);
 /* Have each of the projects catch up, and then call cb, which may be NULL. */
 typedef void (*rel_booking_cb)(const struct rel_record *r, struct prj_project *j);
 void rel_booking_update(const struct rel_record *r, rel_booking_cb cb);
+/* Call cb for the record's release in each book, after that book has caught up. This also
+ * works for a record that is done. */
+typedef void (*rel_release_cb)(void *arg,
+                               const struct prj_book *b,
+                               struct prj_release *release);
+void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, void *arg);
 /* Has an older client deployed to the project since the record was made? */
 bool rel_booking_is_outdated(const struct rel_record *r);
 /* Lend the recorded origin of an app or job. NULL: there is none. */

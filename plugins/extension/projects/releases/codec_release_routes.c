@@ -1,9 +1,11 @@
 /* See codec_release_routes.h. */
 #include "releases/codec_release_routes.h"
 
+#include "codec_answers.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
 #include "peers/older/masters.h"
+#include "releases/booking.h"
 #include "releases/codec_record.h"
 #include "releases/codec_submission.h"
 #include "releases/runner.h"
@@ -59,6 +61,38 @@ static json_t *text_or_null(const char *text)
     return text != NULL ? plug_string(text) : NULL;
 }
 
+struct flaw_search {
+    struct plug_viewer viewer;
+    json_t *unready; /* NULL: no flaw */
+};
+
+static void
+look_for_flaw(void *arg, const struct prj_book *b, struct prj_release *release)
+{
+    struct flaw_search *s = arg;
+    (void)b;
+    if (s->unready == NULL) {
+        s->unready = prj_unready_answer(release, &s->viewer);
+    }
+}
+
+/* The record knows only whether the apps have stayed. The book knows whether they work.
+ */
+static json_t *record_answer(const struct rel_record *r,
+                             const struct mu_http_request *req)
+{
+    struct flaw_search s = {0};
+    if (r->state.result == REL_SUCCEEDED) {
+        plug_viewer_init(&s.viewer, r->p->host, r->p->from.core, req);
+        rel_booking_each_release(r, look_for_flaw, &s);
+    }
+    return json_pack("{s:s, s:s, s:s, s:o*, s:o*, s:o*, s:o*}", "id", r->label.id.s,
+                     "phase", mu_sm_name(&rel_phases, r->state.phase), "result",
+                     rel_result_names[s.unready != NULL ? REL_FAILED : r->state.result],
+                     "unready", s.unready, "why", text_or_null(r->progress.why), "reason",
+                     text_or_null(r->reason), "problem", text_or_null(r->problem));
+}
+
 static void
 on_show_release(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -74,12 +108,47 @@ on_show_release(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
                     req->params[0]);
         return;
     }
-    plug_reply(p->host, x, 200,
-               json_pack("{s:s, s:s, s:s, s:o*, s:o*, s:o*}", "id", r->label.id.s,
-                         "phase", mu_sm_name(&rel_phases, r->state.phase), "result",
-                         rel_result_names[r->state.result], "why",
-                         text_or_null(r->progress.why), "reason", text_or_null(r->reason),
-                         "problem", text_or_null(r->problem)));
+    plug_reply(p->host, x, 200, record_answer(r, req));
+}
+
+struct failure_report {
+    struct plug_viewer viewer;
+    const char *unready; /* may be NULL */
+};
+
+static void book_failure(void *arg, const struct prj_book *b, struct prj_release *release)
+{
+    const struct failure_report *f = arg;
+    bool is_member = f->unready != NULL && prj_book_member(b, f->unready) != NULL &&
+                     prj_may_see(&f->viewer, f->unready);
+    prj_release_record_flaw(release, is_member ? f->unready : NULL);
+}
+
+/* A client checks more than the deployment does: unchanged services, ports, and jobs. */
+static void on_report_failure(void *arg,
+                              struct mu_http_exchange *x,
+                              const struct mu_http_request *req)
+{
+    struct prj *p = arg;
+    if (!check_release_store(p, x)) {
+        return;
+    }
+    struct failure_report f = {0};
+    json_auto_t *body = json_loadb(req->body, req->body_len, 0, NULL);
+    const struct rel_record *r = rel_record_get(p, req->params[0]);
+    if (r == NULL || !plug_same_text(r->label.author, req->principal)) {
+        plug_refuse(p->host, x, 404, "There is no record of a release '%.40s' of yours.",
+                    req->params[0]);
+    } else if (json_unpack(body, "{s?s !}", "unready", &f.unready) < 0) {
+        plug_refuse(p->host, x, 400,
+                    "The body must be an object. It may have the ID of a service or job "
+                    "as 'unready'.");
+    } else {
+        plug_viewer_init(&f.viewer, p->host, p->from.core, req);
+        rel_booking_each_release(r, book_failure, &f);
+        prj_look_within(p, NULL, 0);
+        plug_records_answer(&p->records, x, p->version, record_answer(r, req));
+    }
 }
 
 int rel_routes_add(struct prj *p, struct mu_error *err)
@@ -89,6 +158,8 @@ int rel_routes_add(struct prj *p, struct mu_error *err)
          on_submit_release},
         {"GET", "/muster/releases/{id}", MU_ACTION_VIEW_APPS, PLUG_AT_LEADER,
          on_show_release},
+        {"POST", "/muster/releases/{id}/failure", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_report_failure},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = p};
     return plug_routes_add(&p->routes, &table, err);

@@ -1597,10 +1597,15 @@ export interface ReleasePlan {
   origins?: Record<string, ReleaseOrigin>; // In a dry run: the recorded origin of each definition, including those in `keep`.
 }
 
+export interface ReleaseFailureReport {
+  unready?: string; // ID of a service that is not ready, or of a job that has failed.
+}
+
 export interface ReleaseRecord {
   id: string; // Release ID.
   phase: "changing" | "deploying" | "pruning" | "reverting" | "done"; // Current phase.
   result: "running" | "succeeded" | "failed" | "rolledBack" | "refused" | "replaced"; // Result of the release.
+  unready?: string[]; // Present if the release has `failed` although its deployment has finished and stays. Lists the services that were not ready and the jobs that failed, and may be empty.
   why?: string; // What the release is waiting for, other than its deployment.
   reason?: string; // Why the release was rejected.
   problem?: string; // Why it could not prune or revert everything.
@@ -1635,6 +1640,7 @@ export interface ProjectRelease {
   outcome: "unknown" | "running" | "paused" | "succeeded" | "failed" | "cancelled" | "interrupted"; // Result of the release.
   reason?: string; // Why the release failed.
   rolledBack: boolean; // Whether the release was rolled back.
+  unready?: string[]; // Present if the release has `failed` although its deployment has finished and stays. Lists the services that were not ready and the jobs that failed, and may be empty.
   ahead?: string[]; // The services that have kept this failed release, because their new image may have changed their data.
   secrets?: string[]; // The secrets whose values it has replaced.
   origin?: ReleaseOrigin; // Repository and files that the release came from.

@@ -26,7 +26,7 @@ import { Approvals } from "./Approvals";
 import { Domains } from "./Domains";
 import { Logs, ServiceTerminal } from "./Logs";
 import { OrderDialog } from "./orders";
-import { Ahead, Reason, Releases } from "./Releases";
+import { Ahead, Reason, Releases, Unready } from "./Releases";
 import { ProjectJobs, Services } from "./Services";
 import { ProjectSecrets, Variables } from "./Settings";
 
@@ -68,6 +68,7 @@ function Notices({ project: { state, why, problem, release, apps } }: { project:
         <Notice tone="bad" title={`Release ${release.number} ${release.outcome === "interrupted" ? "was interrupted" : "has failed"}${release.rolledBack ? ", and was rolled back" : ""}.`} action={follow}>
           <Reason release={release} />
           <Ahead release={release} />
+          <Unready release={release} />
         </Notice>
       )}
       <Edits apps={apps} />

@@ -30,6 +30,11 @@ export function Ahead({ release: { ahead = [] } }: { release: ProjectRelease }) 
   return ahead.length > 0 ? <p className="why">Not rolled back, because the new image may have changed the data: {ahead.join(", ")}.</p> : null;
 }
 
+/* The reason names only the first service. */
+export function Unready({ release: { unready = [] } }: { release: ProjectRelease }) {
+  return unready.length > 0 ? <p className="why">Not ready after the deployment: {unready.join(", ")}.</p> : null;
+}
+
 /* onOrder is missing if the user may not change the project. */
 export function Releases({ project: { id, releases = [], rollback }, onOrder }: { project: ProjectPage; onOrder?: (order: Order) => void }) {
   const [isLong, setLong] = useState(false);
@@ -52,6 +57,7 @@ export function Releases({ project: { id, releases = [], rollback }, onOrder }: 
             <div className="why">{releaseText(id, r)}</div>
             {r.secrets && r.secrets.length > 0 && <div className="why">Changed: {r.secrets.map(secretTitle).join(", ")}</div>}
             <Ahead release={r} />
+            <Unready release={r} />
             {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
             {shownSteps(r).some((step) => step.action === "update") && <Fold title="Changes"><StepList project={id} steps={shownSteps(r)} hasDetails /></Fold>}
             <div className="hint" title={exactMoment(r.at)}>
