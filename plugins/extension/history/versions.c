@@ -48,15 +48,17 @@ static void on_version(void *arg, const void *data)
     struct versions *all = arg;
     const struct mu_app_row *row = data;
     const struct mu_release_failure *f = row->release_failure;
+    const char *unready =
+        row->ended_unready ? "It was not ready when its deployment ended" : NULL;
     all->v = plug_grow(all->v, all->count, &all->cap, sizeof(*all->v));
     all->v[all->count++] = (struct version){
         .app = mu_app_ref(row->app),
         .number = row->number,
-        .release = row->release,
+        .release = row->ended_unready ? MU_RELEASE_FAILED : row->release,
         .author = mu_xstrdup(row->author),
         .made_by = mu_xstrdup(row->made_by),
         .rollback_id = f != NULL ? mu_xstrdup(f->rollback_id) : NULL,
-        .reason = f != NULL ? mu_xstrdup(f->reason) : NULL,
+        .reason = mu_xstrdup(f != NULL ? f->reason : unready),
         .failed_ms = f != NULL ? f->wall_ms : 0,
         .is_automatic = row->rollback == MU_ROLLBACK_AUTOMATIC,
         .has_evidence = row->evidence != NULL,

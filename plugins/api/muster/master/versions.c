@@ -53,14 +53,14 @@ static void keep_version(void *arg, const void *row)
         (void)plug_projects_complete_owners(all->viewer->host, &shown);
     }
     struct kept_version *v = &all->v[i];
-    *v = (struct kept_version){.app = shown,
-                               .number = r->number,
-                               .release = r->release,
-                               .configuration = mrt_configuration_create(shown),
-                               .author = mu_xstrdup(r->author),
-                               .is_judged = r->evidence != NULL,
-                               .evidence = r->evidence != NULL ? *r->evidence
-                                                               : (struct mu_evidence){0}};
+    *v = (struct kept_version){
+        .app = shown,
+        .number = r->number,
+        .release = r->ended_unready ? MU_RELEASE_FAILED : r->release,
+        .configuration = mrt_configuration_create(shown),
+        .author = mu_xstrdup(r->author),
+        .is_judged = r->evidence != NULL,
+        .evidence = r->evidence != NULL ? *r->evidence : (struct mu_evidence){0}};
     /* The current version is the first row. */
     v->back = plug_protected_version(shown, all->v[all->count - 1].app, NULL, NULL);
     v->back_configuration = v->back != shown ? mrt_configuration_create(v->back) : NULL;
