@@ -117,7 +117,7 @@ def a_broken_worker_undoes_no_hotfix(c, p, port):
     write(p, port, "two", worker=worker("two"))
     check(compose(p, "up", "--wait") == 1 and "worker is" in p.said and "rolled back" not in p.said, "--wait fails, and names the worker", p.said)
     check(page(port) == "two", "the hotfix serves")
-    check(compose(p, "releases", "--json") == 0 and "worker" in p.said, "the history names the worker", p.said)
+    wait(lambda: compose(p, "releases", "--json") == 0 and json.loads(p.said)["releases"][0].get("unready") == [f"/{p.name}/worker"], "the history names the worker")
 
 
 def releases_are_judged_by_their_baseline():

@@ -29,6 +29,7 @@ static const struct program {
     {"server 2", .ports = {{MAIN, 0}, {METRICS, 0}}},
     {"slow", .ports = {{MAIN, 100}, {METRICS, 100}}},
     {"slow after its metrics", .ports = {{MAIN, 7}, {METRICS, 0}}},
+    {"very slow after its metrics", .ports = {{MAIN, 40}, {METRICS, 0}}},
     {"moved", .ports = {{MOVED, 2}, {METRICS, 0}}},
     {"without metrics", .ports = {{MAIN, 0}}},
     {"only metrics", .ports = {{METRICS, 0}}},
@@ -59,7 +60,7 @@ static struct {
     int64_t half_seconds;
     struct mu_map started; /* task id -> its first half second, as int64_t */
     size_t set_checks;
-    bool is_db_down;
+    bool are_checks_wrong; /* all health checks fail, although the programs work */
     int failed_visits;
 } scene;
 
@@ -136,7 +137,7 @@ static bool db_answers(void)
 {
     mu_map_foreach (e, &w->tasks) {
         if (is_of_app(e->value, "/db") && listens(e->value, MAIN)) {
-            return !scene.is_db_down;
+            return true;
         }
     }
     return false;
@@ -170,8 +171,7 @@ static void report_checks(struct fake_task *t)
     }
     for (size_t i = 0; i < t->results.count; i++) {
         const struct mu_check *c = &t->checks.v[i];
-        bool is_well =
-            !(p->needs_db && !db_answers()) && !(is_of_app(t, "/db") && scene.is_db_down);
+        bool is_well = !(p->needs_db && !db_answers()) && !scene.are_checks_wrong;
         if (plug_is_listing(c)) {
             if (list_ports(t, &t->results.v[i])) {
                 fake_update(w, id, MU_TASK_RUNNING);
@@ -279,7 +279,8 @@ declaring(const char *id, const char *cmd, uint16_t first, uint16_t second)
         a->when_unhealthy = MU_UNHEALTHY_KEEP;
     }
     if (scene.shape & VOLUME) {
-        mu_auto_free char *mount = mu_xasprintf("type=volume,source=%s,target=/data", id + 1);
+        mu_auto_free char *mount =
+            mu_xasprintf("type=volume,source=%s,target=/data", id + 1);
         mu_pairs_add(&a->parameters, "mount", mount);
         a->upgrade =
             (struct mu_upgrade_strategy){.min_health_ppm = a->instances > 1 ? 500000 : 0};
@@ -564,6 +565,54 @@ static void a_neighbor_that_the_release_breaks_undoes_it(void **state)
     close_scene();
 }
 
+static void a_server_with_a_wrong_health_check_is_protected_too(void **state)
+{
+    (void)state;
+    static const char *const cmds[] = {"crashes", "hung", "only metrics"};
+    for (size_t i = 0; i < MU_COUNT_OF(cmds); i++) {
+        open_scene(CHECK);
+        scene.are_checks_wrong = true;
+        begin_with(server("server"), worker("hung"));
+        assert_true(row_of("/a").ended_unready);
+        up(server(cmds[i]), worker("hung 2"));
+        pass(DEADLINE_S + 30);
+        expect_version(cmds[i], "server", false);
+        scene.are_checks_wrong = false;
+        pass(40);
+        assert_false(row_of("/a").ended_unready);
+        close_scene();
+    }
+}
+
+static void a_second_replica_need_not_open_an_inner_port(void **state)
+{
+    (void)state;
+    open_scene(OWN_PROXY);
+    begin_with(server("server"), NULL);
+    struct mu_app *scaled = server("server");
+    scaled->instances = 2;
+    up(scaled, NULL);
+    /* For the test, its age stays below 0, so it opens no port. */
+    const int64_t never = INT32_MAX;
+    mu_map_put(&scene.started, fake_nth(w, "/a", 1), mu_xmemdup(&never, sizeof(never)));
+    pass(30);
+    assert_true(view_deployment(w).found);
+    pass(40);
+    expect_version("a standby", "server", false);
+    close_scene();
+}
+
+static void replicas_with_data_wait_for_a_slow_port(void **state)
+{
+    (void)state;
+    open_scene(VOLUME | REPLICAS);
+    begin_with(server("server"), NULL);
+    up(server("very slow after its metrics"), NULL);
+    pass(120);
+    expect_version("a slow broker", "very slow after its metrics", false);
+    close_scene();
+}
+
 static void a_service_with_undeclared_ports_must_listen_again(void **state)
 {
     (void)state;
@@ -681,6 +730,19 @@ static void a_fix_does_not_interrupt_a_migration(void **state)
     close_scene();
 }
 
+static void a_crashing_client_does_not_let_a_fix_interrupt_a_migration(void **state)
+{
+    (void)state;
+    open_scene(VOLUME);
+    begin_with(client("client"), database("server"));
+    struct mu_app *next = database("slow");
+    next->image[strlen(next->image) - 1] = '1';
+    up(client("client 2"), next);
+    pass(20);
+    assert_int_equal(try_up(client("client 2"), database("server 2")), MU_E_CONFLICT);
+    close_scene();
+}
+
 static void a_checked_task_gets_no_more_checks_beside_an_older_master(void **state)
 {
     (void)state;
@@ -711,6 +773,10 @@ int main(void)
         cmocka_unit_test(a_broken_neighbor_undoes_no_hotfix),
         cmocka_unit_test(a_service_that_stays_broken_is_marked),
         cmocka_unit_test(a_neighbor_that_the_release_breaks_undoes_it),
+        cmocka_unit_test(a_server_with_a_wrong_health_check_is_protected_too),
+        cmocka_unit_test(a_second_replica_need_not_open_an_inner_port),
+        cmocka_unit_test(replicas_with_data_wait_for_a_slow_port),
+        cmocka_unit_test(a_crashing_client_does_not_let_a_fix_interrupt_a_migration),
         cmocka_unit_test(a_service_with_undeclared_ports_must_listen_again),
         cmocka_unit_test(an_open_port_gets_traffic_at_once_if_nobody_else_serves),
         cmocka_unit_test(the_user_can_accept_a_closed_port),

@@ -174,7 +174,7 @@ enum former_health {
 /* How a Compose service was before its release: see releases/baseline.h. */
 struct scheduler_baseline {
     struct port_set ports;   /* the TCP ports that all its ready instances had open */
-    bool was_broken;         /* it was crashing, unhealthy or not listening */
+    bool was_broken;         /* it was crashing, or not listening */
     bool has_served;         /* the release returns to a version that has worked */
     bool allows_fewer_ports; /* a user has accepted that `ports` stay closed */
 };

@@ -684,12 +684,17 @@ static bool replaces_tasks(const struct scheduler_change *c)
     return c->from == NULL || c->to == NULL || !app_same_task(c->from, c->to);
 }
 
-/* Does `next` change a service that d waits for in vain, and interrupt no other? */
-static bool fixes_stalled_service(const struct scheduler *s,
-                                  const struct deployment *next,
-                                  const struct deployment *d)
+/* What the changes of a later deployment mean for the services of a running one. */
+struct meeting {
+    bool fixes;      /* it changes a service that is waited for in vain */
+    bool interrupts; /* it stops a migration or a one-off job */
+};
+
+static struct meeting meet_services(const struct scheduler *s,
+                                    const struct deployment *next,
+                                    const struct deployment *d)
 {
-    bool fixes = false;
+    struct meeting m = {0};
     for (size_t i = 0; i < next->change_count; i++) {
         const struct scheduler_change *c = &next->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
@@ -699,24 +704,26 @@ static bool fixes_stalled_service(const struct scheduler *s,
         enum mu_stall stall = stalls_of_app(a, s->now.mono_ms);
         bool stops = replaces_tasks(c) || c->to->instances == 0;
         if (stall == MU_STALL_UNREADY) {
-            fixes = fixes || stops || !mu_app_same_config(c->from, c->to);
-        } else if (stall != MU_STALL_NONE && (stops || changes_restart_ms(c) != 0)) {
-            return false;
+            m.fixes = m.fixes || stops || !mu_app_same_config(c->from, c->to);
+        } else if (stall != MU_STALL_NONE && failure_tolerated(a) == NULL) {
+            /* A service that crashes has interrupted its work by itself. */
+            m.interrupts = m.interrupts || stops || changes_restart_ms(c) != 0;
         }
     }
-    return fixes;
+    return m;
 }
 
 bool release_yields(const struct scheduler *s,
                     const struct proposal *p,
                     const struct deployment *d)
 {
-    bool is_halted = release_phase(d) >= MU_PHASE_AWAITS_PROMOTION ||
-                     !MU_ID_EMPTY(d->release.undoes) || goal_any_crashes(s, d);
-    bool is_fix = fixes_stalled_service(s, p->deployment, d), is_covered = true;
-    if (!is_halted && !is_fix) {
+    const struct meeting m = meet_services(s, p->deployment, d);
+    bool is_halted =
+        release_phase(d) >= MU_PHASE_AWAITS_PROMOTION || !MU_ID_EMPTY(d->release.undoes);
+    if (!is_halted && (m.interrupts || !(m.fixes || goal_any_crashes(s, d)))) {
         return false;
     }
+    bool is_fix = m.fixes, is_covered = true;
     struct mu_map named = {0};
     for (size_t i = 0; i < p->results.count; i++) {
         mu_map_put(&named, p->results.v[i]->id, &named);

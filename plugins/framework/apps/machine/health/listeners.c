@@ -10,6 +10,7 @@
 #include "machine/emit.h"
 #include "machine/health/readiness.h"
 #include "machine/machine.h"
+#include "machine/releases/baseline.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/tasks/tasks.h"
@@ -67,14 +68,6 @@ static bool is_judged_by_release(const struct sched_task *t)
 }
 
 /* ---- the ports of the ready instances ---- */
-
-const struct port_set *listeners_former(const struct sched_app *a)
-{
-    /* The first results of an old instance may arrive after the release has begun. */
-    const struct scheduler_change *c = release_of(a);
-    return c != NULL && c->baseline.ports.count > 0 ? &c->baseline.ports
-                                                    : &a->listeners.known;
-}
 
 static bool shows_former_ports(const struct sched_task *t)
 {
@@ -138,7 +131,7 @@ static void learn_ports(struct scheduler *s, struct sched_app *a)
 
 /* ---- the other instances ---- */
 
-/* The instances that visitors can use. */
+/* The instances that visitors can use. Even an unhealthy one is their last resort. */
 struct servers {
     uint32_t old, current;
 };
@@ -151,8 +144,7 @@ static struct servers count_servers(const struct sched_app *a)
         const struct task_listeners *l = &task_rare(t)->listeners;
         /* After a failover, an instance counts until its agent has reported. */
         bool is_deaf = l->watch.listing == LISTING_WORKS && l->listening_ms == 0;
-        if (keeps_running(t) && l->state == LISTENERS_READY && !is_deaf &&
-            t->verdict.health != HEALTH_BAD) {
+        if (keeps_running(t) && l->state == LISTENERS_READY && !is_deaf) {
             *(t->is_old ? &n.old : &n.current) += 1;
         }
     }
@@ -203,7 +195,7 @@ static struct readiness judge_ports(const struct scheduler *s,
     struct readiness_facts f = {
         .def = exposing_version(t),
         .former_def = old != NULL ? old : exposing_version(t),
-        .former = listeners_former(a),
+        .former = baseline_former_ports(a),
         .open = open,
         .has_open_udp = l->watch.lists_udp,
         .is_blind = l->watch.listing == LISTING_FAILS,
@@ -213,6 +205,7 @@ static struct readiness judge_ports(const struct scheduler *s,
     if (c != NULL && is_judged_by_release(t)) {
         f.is_release = true;
         f.is_covered = others.old > 0 && starts_first(a, c);
+        f.has_old_peers = others.old > 0;
         f.has_served = c->baseline.has_served;
         f.allows_fewer_ports = c->baseline.allows_fewer_ports;
     }
@@ -227,7 +220,14 @@ static enum listeners_state next_listeners_state(const struct scheduler *s,
     if (r.verdict == READINESS_READY) {
         return LISTENERS_READY;
     }
-    if (s->now.mono_ms - t->running_ms < port_patience_ms(t, others, r.port)) {
+    /* Only one instance at a time may open an inner port, such as the holder of a lock.
+     */
+    uint64_t age_ms = s->now.mono_ms - t->running_ms;
+    if (!is_judged_by_release(t) &&
+        !readiness_is_on_gateways(exposing_version(t), r.port)) {
+        return age_ms < READINESS_PATIENCE_MS ? LISTENERS_AWAITED : LISTENERS_READY;
+    }
+    if (age_ms < port_patience_ms(t, others, r.port)) {
         return LISTENERS_AWAITED;
     }
     if (task_rare(t)->listeners.listening_ms != 0) {
@@ -258,6 +258,7 @@ static void judge_awaited(struct scheduler *s,
     l->closed_port = next != LISTENERS_READY ? r.port : 0;
     l->is_acceptable = r.verdict == READINESS_LACKS_FORMER && is_judged_by_release(t);
     l->is_in_grace = r.verdict == READINESS_IN_GRACE;
+    l->had_ports = baseline_former_ports(t->app)->count > 0;
     /* Holding the traffic back would protect nobody. */
     l->serves_early |= l->listening_ms != 0 && others.old + others.current == 0;
     bool has_changed = next != l->state;
@@ -359,7 +360,7 @@ void listeners_begin(const struct scheduler *s, struct sched_task *t)
 {
     static const struct port_set none;
     if (has_watched_ports(t) && !awaits_newer_masters(s, t) &&
-        (listeners_former(t->app)->count > 0 ||
+        (baseline_former_ports(t->app)->count > 0 ||
          readiness_closed_domain(exposing_version(t), &none) != 0)) {
         task_edit_rare(t)->listeners.state = LISTENERS_AWAITED;
     }

@@ -31,6 +31,7 @@ struct task_listeners {
     uint16_t closed_port; /* the port to name to users; 0: none */
     bool is_acceptable;   /* --allow-fewer-ports would end the wait for closed_port */
     bool is_in_grace;     /* that wait ends by itself */
+    bool had_ports;       /* its predecessors have listened */
     /* It gets traffic before it is ready, because no other instance served. Final. */
     bool serves_early;
     bool blocks_release; /* despite LISTENERS_READY, because of closed_port */
@@ -58,8 +59,6 @@ void listeners_begin(const struct scheduler *s, struct sched_task *t);
 void listeners_settle(struct scheduler *s, struct sched_app *a);
 /* Judge t by the results of its checks and by its ports. */
 struct verdict listeners_verdict(const struct sched_task *t);
-/* The ports that a new instance of the app is compared with. */
-const struct port_set *listeners_former(const struct sched_app *a);
 /* Call this when t has its definition. */
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r);
 

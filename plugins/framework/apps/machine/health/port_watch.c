@@ -1,10 +1,9 @@
 /* See port_watch.h. */
 #include "machine/health/port_watch.h"
 
-#include <stdlib.h>
-
 #include "apps/app_ports.h"
 #include "apps/port_check.h"
+#include "base/parse.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/health/own_checks.h"
@@ -113,7 +112,7 @@ uint64_t port_watch_ask(struct scheduler *s, struct sched_task *t, bool insists)
 
 /* ---- their results ---- */
 
-static bool has_udp_port(const struct mu_app *def, unsigned long port)
+static bool has_udp_port(const struct mu_app *def, uint16_t port)
 {
     for (size_t i = 0; i < def->mapping_count; i++) {
         const struct mu_app_port_mapping *m = &def->mappings[i];
@@ -140,14 +139,18 @@ static void take_listing(struct port_watch *w,
     MU_VEC_CLEAR(&w->listed);
     const char *rest = r->body != NULL ? r->body : "";
     for (unsigned n = 0; *rest != '\0' && n < PLUG_LISTING_PORTS_MAX; n++) {
-        char *end;
-        unsigned long port = strtoul(rest, &end, 10);
-        if (strncmp(end, PLUG_LISTING_UDP, strlen(PLUG_LISTING_UDP)) == 0) {
-            w->lists_udp = w->lists_udp || has_udp_port(def, port);
-        } else if (port > 0 && port <= UINT16_MAX) {
+        size_t len = strcspn(rest, " "), digits = strspn(rest, "0123456789");
+        mu_auto_free char *number = mu_xstrndup(rest, digits);
+        uint64_t port = 0;
+        bool is_port =
+            mu_parse_u64(number, &port, NULL) == 0 && port > 0 && port <= UINT16_MAX;
+        if (is_port && digits == len) {
             port_set_add(&w->listed, (uint16_t)port);
+        } else if (is_port &&
+                   strncmp(rest + digits, PLUG_LISTING_UDP, len - digits) == 0) {
+            w->lists_udp = w->lists_udp || has_udp_port(def, (uint16_t)port);
         }
-        rest = end + strcspn(end, " ");
+        rest += len + (rest[len] == ' ');
     }
 }
 

@@ -51,6 +51,11 @@ static enum port_claim claim_on(const struct mu_app *def, uint16_t port)
     return CLAIM_NONE;
 }
 
+bool readiness_is_on_gateways(const struct mu_app *def, uint16_t port)
+{
+    return claim_on(def, port) == CLAIM_ON_GATEWAYS;
+}
+
 static bool has_tcp_port(const struct mu_app *def)
 {
     for (size_t i = 0; i < plug_port_count(def); i++) {
@@ -190,11 +195,12 @@ struct readiness readiness_judge(const struct readiness_facts *f)
         closed = f->listening_ms < READINESS_GRACE_MS ? find_closed_successor(f) : 0;
         return after_grace(closed == 0, closed);
     }
-    if (!f->is_covered || f->allows_fewer_ports) {
+    if (!(f->is_covered || f->has_old_peers) || f->allows_fewer_ports) {
         return after_grace(f->listening_ms >= READINESS_GRACE_MS, closed);
     }
     /* The image may still declare a port that the file has moved. */
-    if (f->has_served || (published == 0 && find_new_port(f, true) != 0)) {
+    if (!f->is_covered || f->has_served ||
+        (published == 0 && find_new_port(f, true) != 0)) {
         return after_grace(f->running_ms >= READINESS_PATIENCE_MS, closed);
     }
     return (struct readiness){READINESS_LACKS_FORMER, closed};

@@ -28,7 +28,8 @@ struct readiness_facts {
     bool is_blind;               /* its agent sees only the ports that def has */
     bool is_release;
     bool is_covered; /* another instance serves, and can stay until this one is ready */
-    bool has_served; /* this version has worked before, perhaps with other ports */
+    bool has_old_peers; /* they serve, and are next to stop */
+    bool has_served;    /* this version has worked before, perhaps with other ports */
     bool allows_fewer_ports;
     uint64_t running_ms, listening_ms; /* for how long */
 };
@@ -50,6 +51,7 @@ struct readiness readiness_judge(const struct readiness_facts *f);
 uint16_t readiness_closed_domain(const struct mu_app *def, const struct port_set *open);
 /* The container's TCP port to which gateways lead this entry's clients, or 0. */
 uint16_t readiness_gateway_target(const struct mu_app *def, const struct mu_exposed *e);
+bool readiness_is_on_gateways(const struct mu_app *def, uint16_t port);
 /* Remove the ports that say nothing about the next instance of def. */
 void readiness_keep_telling(const struct mu_app *def, struct port_set *open);
 

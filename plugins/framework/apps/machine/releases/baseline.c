@@ -6,13 +6,20 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
 #include "machine/deployments/deployments.h"
-#include "machine/health/docker_health.h"
 #include "machine/health/readiness.h"
 #include "machine/machine.h"
 #include "machine/releases/probation.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
+
+const struct port_set *baseline_former_ports(const struct sched_app *a)
+{
+    /* The first results of an old instance may arrive after the release has begun. */
+    const struct scheduler_change *c = release_of(a);
+    return c != NULL && c->baseline.ports.count > 0 ? &c->baseline.ports
+                                                    : &a->listeners.known;
+}
 
 /* The launch delay grows with the second crash, unless the file fixes it. A new leader
  * knows the delay too. */
@@ -25,7 +32,8 @@ static bool has_crash_loop(const struct sched_app *a)
             a->releases.v[a->releases.count - 1].marks.standing == STANDING_CRASHING);
 }
 
-/* An instance that is only starting proves nothing, in either direction. */
+/* An instance that is only starting proves nothing, in either direction. An unhealthy one
+ * may serve all the same, and health/excuses.h decides what its successor needs. */
 static bool is_broken(const struct sched_app *a, uint64_t now_ms)
 {
     const struct release *r = &a->releases.v[a->releases.count - 1];
@@ -38,13 +46,11 @@ static bool is_broken(const struct sched_app *a, uint64_t now_ms)
             continue;
         }
         uint64_t age_ms = now_ms - t->running_ms;
-        if (docker_health_of(t) == HEALTH_BAD ||
-            (task_rare(t)->listeners.closed_port != 0 &&
-             age_ms >= READINESS_PATIENCE_MS)) {
+        bool is_starting = task_rare(t)->listeners.state != LISTENERS_READY ||
+                           t->counted_class == CLASS_FRESH;
+        if (task_rare(t)->listeners.closed_port != 0 && age_ms >= READINESS_PATIENCE_MS) {
             has_symptom = true;
-        } else if (t->counted_class != CLASS_SETTLING &&
-                   t->counted_class != CLASS_FRESH &&
-                   (!is_looping || age_ms >= PROBATION_MS)) {
+        } else if (!is_starting && (!is_looping || age_ms >= PROBATION_MS)) {
             return false;
         }
     }
@@ -72,7 +78,7 @@ void baseline_prepare(const struct scheduler *s,
         return;
     }
     const struct scheduler_change *running = release_of(a);
-    port_set_add_all(&c->baseline.ports, listeners_former(a));
+    port_set_add_all(&c->baseline.ports, baseline_former_ports(a));
     c->baseline.was_broken = running != NULL && running->baseline.was_broken;
     /* An unfinished first start has no earlier state to pass on. */
     if (running == NULL || running->back == NULL) {

@@ -10,6 +10,8 @@
 
 struct sched_app;
 
+/* The ports that a new instance of the app is compared with, also outside a release. */
+const struct port_set *baseline_former_ports(const struct sched_app *a);
 /* Set the baseline of the release c. `a` is the app before the change, or NULL. */
 void baseline_prepare(const struct scheduler *s,
                       const struct sched_app *a,

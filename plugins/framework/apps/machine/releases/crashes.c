@@ -21,7 +21,7 @@ static bool has_listened(const struct sched_app *a)
     if (c == NULL) {
         return a->probation.is_open && a->probation.was_server;
     }
-    return listeners_former(a)->count > 0 && !c->baseline.allows_fewer_ports &&
+    return baseline_former_ports(a)->count > 0 && !c->baseline.allows_fewer_ports &&
            !c->baseline.has_served;
 }
 

@@ -105,10 +105,25 @@ bool release_defers_faults(const struct deployment *d, size_t change)
     return false;
 }
 
+/* The cause was outside the service, and has gone. */
+static bool has_old_version_recovered(const struct sched_app *a, uint64_t now_ms)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->is_old && t->counted_class == CLASS_UP &&
+            task_rare(t)->listeners.closed_port == 0 &&
+            now_ms >= later_ms(t->running_ms, PROBATION_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool release_gives_up(struct scheduler *s, struct sched_app *a)
 {
     if (!baseline_is_tolerated(a) || release_is_early(a) ||
-        a->deployment->release.halt != HALT_NONE) {
+        a->deployment->release.halt != HALT_NONE ||
+        has_old_version_recovered(a, s->now.mono_ms)) {
         return false;
     }
     struct change_state *st = &a->deployment->states[a->change];

@@ -261,6 +261,10 @@ uint64_t probation_settle(struct scheduler *s, struct sched_app *a)
     uint64_t now_ms = s->now.mono_ms;
     uint64_t again_ms =
         sooner_ms(migration_observe(a, now_ms), watch_probation(a, now_ms));
+    if (a->deployment == NULL && a->tally.n[0][CLASS_UP] >= a->def->instances &&
+        a->releases.v[a->releases.count - 1].marks.standing == STANDING_GOOD) {
+        probation_mark_unready(a, false);
+    }
     if (!owes_command(a)) {
         p->ask_ms = 0;
         return again_ms;

@@ -11,9 +11,12 @@ static enum task_class classify_running(const struct sched_task *t)
 {
     /* As in Marathon, readiness only matters for the new instances of a deployment. But
      * an old instance that has never opened its port must not outlast one that serves. */
-    bool lacks_ports = listeners_are_awaited(&task_rare(t)->listeners);
-    /* An excused instance is known not to work, so its ports would tell nothing new. */
-    bool is_ready = t->verdict.is_ready || (lacks_ports ? t->is_excused : t->is_old);
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    /* An excused instance does not work, so its ports matter only if others have served.
+     */
+    bool is_ready =
+        t->verdict.is_ready ||
+        (listeners_are_awaited(l) ? t->is_excused && !l->had_ports : t->is_old);
     if (t->verdict.is_checked && t->verdict.health != HEALTH_GOOD && !t->is_excused) {
         return t->verdict.was_good ? CLASS_SICK : CLASS_SETTLING;
     }
