@@ -141,7 +141,7 @@ class Proxy:
         shutil.rmtree(self.root)
 
     def start(self, *lines):
-        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "site": {}}
+        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "not_503": {}, "site": {}}
         self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties, self.ip],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
@@ -407,6 +407,7 @@ def each_request_is_counted_once_for_its_instance():
             "closed": ((1, 1, 0), "POST /crash"), "cut": ((1, 0, 0), f"GET {say(200, length=9)}"), "unknown-method": ((1, 0, 0), "ODD /"),
             "reset": ((1, 1, 0), "POST /reset"), "closed-twice": ((2, 2, 0), "GET /crash"), "reset-twice": ((2, 2, 0), "GET /reset"),
             "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
+            "maintenance": ((1, 1, 0), f"GET {say(503)}"), "timed-maintenance": ((1, 1, 1), f"GET {say(503, 0.1)}"),
             "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
             "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n"), "inner": ((1, 1, 1), f"GET {say(500, 1.5)}")}
     table = [*(line for name in (*rows, "socket", "pair", "timed-h2") for line in app(name, 20 if "timed" in name else 600000)), *app("calm", release=False), app("none")[0],
@@ -426,6 +427,8 @@ def each_request_is_counted_once_for_its_instance():
         for name, (numbers, *_) in {**rows, "none": [(1, 1, 0)], "pair": [(3, 0, 0)]}.items():
             if numbers:
                 counted(name, *numbers)
+        for name, count in ("error", "1"), ("closed", "1"), ("maintenance", "0"), ("timed-maintenance", "0"):
+            wait(lambda: p.said["not_503"].get(instance(f"/{name}", a)["id"]) == count, f"a 503 is told from other failures: {name}")
         wait(lambda: p.said["requests"].get(instance("/pair", dead)["id"]) in [(k, k, 0) for k in (1, 2, 3)], "a refusal counts against its instance")
         p.apply(instance("/calm", a, "leaving"))
         counted("calm", 1, 0, 0)

@@ -33,6 +33,10 @@ struct mu_request_count_calls {
     /* Call cb for each count that has requests, from now on. `arg` names the listener.
      * End with a cb of NULL, at the latest in `stop`, and never inside cb. */
     void (*listen)(void *instance, mu_request_count_cb cb, void *arg);
+    /* Since 0.13. Call it only inside cb, with cb's count. Returns the part of `bad` for
+     * which the host knows that the instance has not answered with 503, as a maintenance
+     * page does. Hosts of 0.5.0 always report 0. */
+    uint64_t (*not_503)(const struct mu_request_count *count);
 };
 
 MU_EXTERN_C_END

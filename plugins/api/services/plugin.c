@@ -621,7 +621,8 @@ static void services_destroy(void *instance)
 static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_ops),
                                                .attach = services_attach};
 
-static const struct mu_request_count_calls count_calls = {sizeof(count_calls), on_listen};
+static const struct mu_request_count_calls count_calls = {sizeof(count_calls), on_listen,
+                                                          svl_requests_not_503};
 static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
                                                         on_watch};
 static const struct mu_network_host_calls engine_host_calls = {
@@ -637,8 +638,8 @@ static const struct plug_isolation_calls isolation_calls = {sizeof(isolation_cal
                                                             isolates_groups};
 static const struct plug_role_calls role_calls = {sizeof(role_calls), role_result,
                                                   watch_roles};
-static const struct mu_request_count_calls tcp_calls = {sizeof(tcp_calls),
-                                                        on_listen_to_tcp};
+static const struct mu_request_count_calls tcp_calls = {
+    sizeof(tcp_calls), on_listen_to_tcp, svl_requests_not_503};
 static const struct mu_interface services_interfaces[] = {
     {PLUG_ROLES_INTERFACE, &role_calls},
     {PLUG_ISOLATION_INTERFACE, &isolation_calls},

@@ -10,6 +10,17 @@ struct svl_listener {
     void *arg;
 };
 
+/* What a listener gets. The ABI fixes the size of the first member. */
+struct told_count {
+    struct mu_request_count count;
+    uint64_t not_503;
+};
+
+uint64_t svl_requests_not_503(const struct mu_request_count *count)
+{
+    return ((const struct told_count *)count)->not_503;
+}
+
 void svl_requests_listen(struct svl_listener **list, mu_request_count_cb cb, void *arg)
 {
     while (*list != NULL && (*list)->arg != arg) {
@@ -77,7 +88,8 @@ void svl_requests_tell(const struct svl_listener *list,
     count.app_id = app_id;
     count.task_id = task_id;
     count.agent_id = agent_id;
+    const struct told_count told = {count, line->not_503};
     for (; list != NULL; list = list->next) {
-        list->cb(list->arg, &count);
+        list->cb(list->arg, &told.count);
     }
 }

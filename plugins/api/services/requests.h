@@ -17,6 +17,8 @@ void svl_requests_listen(struct svl_listener **list, mu_request_count_cb cb, voi
 void svl_requests_tell(const struct svl_listener *list,
                        const struct svl_catalog *c,
                        const struct svc_line *line);
+/* As `not_503` of the interface. */
+uint64_t svl_requests_not_503(const struct mu_request_count *count);
 void svl_requests_release(struct svl_listener **list);
 
 #endif

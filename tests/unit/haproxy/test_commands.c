@@ -266,6 +266,35 @@ static void a_failure_counts_once_however_often_eresp_rises(void **state)
     }
 }
 
+static void on_errors(void *arg, const struct svc_line *line)
+{
+    (void)mu_buf_printf(arg, "%d bad, %d not 503, %d slow", (int)line->bad,
+                        (int)line->not_503, (int)line->slow);
+}
+
+/* The instance has answered 10 requests with a status of 500 or more. */
+static void a_503_is_told_from_other_failures(void **state)
+{
+    static const char *const rows[][2] = {{"slow", "10 bad, 10 not 503, 4 slow"},
+                                          {"503", "10 bad, 6 not 503, 0 slow"},
+                                          {"503slow", "10 bad, 6 not 503, 4 slow"},
+                                          {"501slow", "6 bad, 6 not 503, 0 slow"}};
+    struct bench *b = *state;
+    b->m.counted = on_errors;
+    b->m.counted_arg = &b->said;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        hap_requests_reset(&b->m);
+        mu_buf_clear(&b->said);
+        mu_auto_free char *notes = plug_format(
+            "# table:\n0x1: key=b1/10.0.0.1:80/%s use=0 gpc0=4\n", rows[i][0]);
+        char line[] =
+            "b1,10.0.0.1:80,,,0,,,10,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,10,,,,,,,,,\n";
+        hap_requests_take(&b->m, notes);
+        hap_requests_take(&b->m, line);
+        assert_string_equal(mu_buf_str(&b->said), rows[i][1]);
+    }
+}
+
 static void an_address_stays_while_any_instance_has_it(void **state)
 {
     struct bench *b = *state;
@@ -441,6 +470,7 @@ int main(void)
         BENCH(an_address_stays_while_any_instance_has_it),
         BENCH(only_proof_from_all_workers_ends_a_drain),
         BENCH(requests_hang_if_other_instances_answer),
+        BENCH(a_503_is_told_from_other_failures),
         BENCH(requests_hang_if_a_prompt_instance_falls_silent),
         cmocka_unit_test(a_worker_of_haproxy_3_1_counts_only_when_it_answers),
         BENCH(a_failure_counts_once_however_often_eresp_rises),

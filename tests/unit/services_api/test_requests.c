@@ -22,6 +22,9 @@ static void on_count(void *arg, const struct mu_request_count *c)
                         c->task_id != NULL ? c->task_id : "-",
                         c->agent_id != NULL ? c->agent_id : "-", (int)c->requests,
                         (int)c->bad, (int)c->slow);
+    if (svl_requests_not_503(c) > 0) {
+        (void)mu_buf_printf(arg, " %d", (int)svl_requests_not_503(c));
+    }
 }
 
 #define COUNT(members) "{'type':'requests'," members "}"
@@ -41,6 +44,9 @@ static void only_sound_counts_of_apps_reach_a_listener(void **state)
         {COUNT("'requests':1,'bad':1"), ""},
         {COUNT("'id':'F/" WEB(1) "','agent':'a9','requests':3,'bad':2,'slow':1"),
          "/web " WEB(1) " a1 3 2 1"},
+        {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':1,'not_503':2"), ""},
+        {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':2,'not_503':1"),
+         "/web " WEB(1) " a1 3 2 0 1"},
         {COUNT("'id':'F/" IN_POD "','agent':'a1','requests':1"),
          "/web " IN_POD " a1 1 0 0"},
         {COUNT("'service':'/web','requests':4,'bad':4"), "/web - - 4 4 0"}};

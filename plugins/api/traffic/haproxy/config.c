@@ -404,7 +404,8 @@ static void write_note_rules(struct mu_buf *out)
         "    http-response set-var-fmt(txn.took) %%Tr\n"
         "    http-response set-var-fmt(txn.note) %%b/%%s/slow"
         " if { be_name,map_str(" HAP_MAP ",%u),sub(txn.took) lt 0 } !" IS_UPLOAD "\n"
-        "    http-response set-var-fmt(txn.note) %%b/%%s/%%ST if { status 101 501 505 }\n"
+        "    http-response set-var-fmt(txn.note) %%b/%%s/%%ST%%[var(txn.note),field(3,/)]"
+        " if { status 101 501 503 505 }\n"
         "    http-response track-sc0 var(txn.note) table " HAP_NOTES "\n"
         "    http-response sc-inc-gpc0(0)\n",
         MU_SLOW_MS);

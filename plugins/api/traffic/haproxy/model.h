@@ -50,8 +50,8 @@ struct hap_pool_tally {
 };
 struct hap_server_tally {
     uint64_t answers, errors, broken, retried, moved, refused; /* at the last look */
-    uint64_t ended;                       /* sessions, at the last look */
-    uint64_t slow, upgrades, unsupported; /* noted, and not yet reported */
+    uint64_t ended;                                    /* sessions, at the last look */
+    uint64_t slow, upgrades, unsupported, unavailable; /* noted, and not yet reported */
     /* Open requests: from before the last answer, counted as bad, and the rest. */
     uint64_t older, hung, waiting;
     uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */

@@ -81,7 +81,20 @@ void hap_requests_ask(const struct hap_model *m, bool only_urgent, struct mu_buf
 
 /* ---- the stick table ---- */
 
-/* The key is BACKEND for stalled uploads, or BACKEND/SERVER/ and "slow" or a status. */
+/* `what` is a status, "slow", or both, as in "503slow". */
+static void add_server_note(struct hap_server_tally *t, const char *what, uint64_t count)
+{
+    if (strncmp(what, "101", 3) == 0) {
+        t->upgrades += count;
+    } else if (strncmp(what, "501", 3) == 0 || strncmp(what, "505", 3) == 0) {
+        t->unsupported += count;
+    } else {
+        t->unavailable += strncmp(what, "503", 3) == 0 ? count : 0;
+        t->slow += strstr(what, "slow") != NULL ? count : 0;
+    }
+}
+
+/* The key is BACKEND for stalled uploads, or BACKEND/SERVER/WHAT. */
 static void add_note(const struct hap_model *m, char *key, uint64_t count, uint64_t users)
 {
     char *f[3];
@@ -92,9 +105,7 @@ static void add_note(const struct hap_model *m, char *key, uint64_t count, uint6
         p->tally.stalled += count;
         p->tally.uploads = users;
     } else if (s != NULL) {
-        *(strcmp(f[2], "slow") == 0  ? &s->tally.slow
-          : strcmp(f[2], "101") == 0 ? &s->tally.upgrades
-                                     : &s->tally.unsupported) += count;
+        add_server_note(&s->tally, f[2], count);
     }
 }
 
@@ -218,6 +229,7 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     uint64_t errors =
         growth_of(hap_number(f[COLUMN_5XX]) + hap_number(f[COLUMN_OTHER]), &t->errors);
     errors -= draw(&t->unsupported, errors);
+    uint64_t others = errors - draw(&t->unavailable, errors);
 
     /* A refusal raises one of these two, and a hang-up raises both. */
     uint64_t retried = growth_of(hap_number(f[COLUMN_WRETR]), &t->retried);
@@ -245,7 +257,8 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
                                   .agent_id = s->agent_id,
                                   .requests = answers + failed,
                                   .bad = smaller(errors, answers) + failed,
-                                  .slow = slow};
+                                  .slow = slow,
+                                  .not_503 = smaller(others, answers) + failed};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
         /* HAProxy itself takes out a server that refuses connections, as one does while
