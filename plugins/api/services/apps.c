@@ -3,8 +3,10 @@
 
 #include "apps/app_of_task.h"
 #include "apps/app_ports.h"
+#include "apps/compose_service.h"
 #include "apps/task_key.h"
 #include "claims.h"
+#include "counts.h"
 #include "doors.h"
 #include "instances.h"
 #include "kit/alloc.h"
@@ -30,6 +32,47 @@ static struct svl_app *make_app(struct svl_catalog *c, const char *id)
 void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 {
     (void)mu_map_put(&c->unsettled, a->id, a);
+}
+
+/* ---- projects with a release ---- */
+
+/* With the last slash. The caller frees it. */
+static char *project_of(const struct svl_app *a)
+{
+    const char *slash = strrchr(a->id, '/');
+    return plug_format("%.*s", slash != NULL ? (int)(slash + 1 - a->id) : 0, a->id);
+}
+
+/* A release may show its failures only at the project's own proxy. The usual reports of
+ * the hosts are too rare for its watch, so the whole project counts as being released. */
+static bool is_in_releasing_project(const struct svl_catalog *c, const struct svl_app *a)
+{
+    if (c->releasing_projects.count == 0 || a->def == NULL ||
+        !plug_is_compose_service(a->def)) {
+        return false;
+    }
+    mu_auto_free char *project = project_of(a);
+    return svl_count_get(&c->releasing_projects, project) > 0;
+}
+
+static void count_release(struct svl_catalog *c, struct svl_app *a, bool counts)
+{
+    if (a->is_releasing_project == counts) {
+        return;
+    }
+    a->is_releasing_project = counts;
+    mu_auto_free char *project = project_of(a);
+    svl_count_step(&c->releasing_projects, project, counts);
+    /* Only the first and the last service of a release change anything for the others. */
+    if (svl_count_get(&c->releasing_projects, project) != (counts ? 1u : 0u)) {
+        return;
+    }
+    size_t len = strlen(project);
+    mu_map_foreach (e, &c->apps) {
+        if (strncmp(e->key, project, len) == 0 && strchr(e->key + len, '/') == NULL) {
+            svl_apps_unsettle(c, e->value);
+        }
+    }
 }
 
 /* ---- orphans ---- */
@@ -203,6 +246,7 @@ static void define_app(struct svl_catalog *c, const struct mu_app *def, bool is_
     mu_app_unref(old);
     svc_service_destroy(mu_steal(&a->kept));
     if (is_deleted) {
+        count_release(c, a, false);
         shun_orphans(c, a);
     }
     svl_apps_unsettle(c, a);
@@ -216,6 +260,7 @@ static void note_release(struct svl_catalog *c, const struct mu_app_row *row)
         a->has_release = has_release;
         svl_apps_unsettle(c, a);
     }
+    count_release(c, a, has_release && plug_is_compose_service(row->app));
 }
 
 static void on_definition(void *arg, const void *row)
@@ -473,7 +518,7 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
     if (s != NULL) {
         count_private(c, a, s->member != NULL);
         s->is_closed = s->is_closed || (s->member != NULL && c->isolates_groups);
-        s->has_release = a->has_release;
+        s->has_release = a->has_release || is_in_releasing_project(c, a);
         s->version = a->def != NULL ? a->version : s->version;
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
@@ -550,5 +595,6 @@ void svl_apps_release(struct svl_catalog *c)
     }
     mu_map_release(&c->apps);
     mu_map_release(&c->claims);
+    svl_counts_release(&c->releasing_projects);
     mu_map_release(&c->unsettled);
 }

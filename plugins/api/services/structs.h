@@ -66,12 +66,13 @@ struct svl_app {
     const char *id;
     /* NULL: tasks bear the id, but the scheduler has no definition for them. */
     const struct mu_app *def;
-    bool is_deleted;    /* it stays while it has tasks, with its last definition */
-    bool has_new_ports; /* its tasks must be published again */
-    bool is_private;    /* it counts in private_count */
-    bool has_release;   /* a version is replacing another */
-    uint64_t version;   /* see svc_service */
-    int64_t config_ms;  /* last_config_ms of the definition for which that was chosen */
+    bool is_deleted;           /* it stays while it has tasks, with its last definition */
+    bool has_new_ports;        /* its tasks must be published again */
+    bool is_private;           /* it counts in private_count */
+    bool has_release;          /* a version is replacing another */
+    bool is_releasing_project; /* it counts in releasing_projects */
+    uint64_t version;          /* see svc_service */
+    int64_t config_ms; /* last_config_ms of the definition for which that was chosen */
     uint32_t mesos_names;
     struct svl_task *tasks;
     struct mu_map bids; /* a claim's text -> struct svl_bid of claims.c */
@@ -162,11 +163,13 @@ struct svl_catalog {
     char *scheduler_id, *scheduler_name;
     uint32_t master_port, marathon_port; /* of this process; 0: none */
     struct mu_map agents, frameworks, tasks, apps, vips;
-    struct mu_map claims;    /* text -> struct svl_claim of claims.c */
-    struct mu_map own_ips;   /* of masters and agents -> size_t: how many have it */
-    struct mu_map masters;   /* the ids of their nodes */
-    struct mu_map sites;     /* likewise */
-    struct mu_map ports_up;  /* a service's id and a port's id -> size_t: instances */
+    struct mu_map claims;   /* text -> struct svl_claim of claims.c */
+    struct mu_map own_ips;  /* of masters and agents -> size_t: how many have it */
+    struct mu_map masters;  /* the ids of their nodes */
+    struct mu_map sites;    /* likewise */
+    struct mu_map ports_up; /* a service's id and a port's id -> size_t: instances */
+    struct mu_map
+        releasing_projects;  /* a group -> size_t: Compose services in a release */
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */
     struct mu_map away;    /* an agent's id -> struct mu_map: its part of svl_app.away */

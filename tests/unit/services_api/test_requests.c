@@ -82,12 +82,46 @@ static void hosts_learn_of_a_release_and_of_its_end(void **state)
     assert_false(s->has_release);
 }
 
+#define SERVICE(id)                                                                      \
+    "{'id':'" id "','labels':{'MUSTER_PORT_VARIABLES':'false'},'portDefinitions':[{'"    \
+    "name':'http','port':80}]}"
+
+static bool is_released(const char *id)
+{
+    const struct svc_service *s = mu_map_get(&w.hosts[1].copy.table.services, id);
+    return s->has_release;
+}
+
+static void a_release_of_a_compose_service_covers_its_project(void **state)
+{
+    (void)state;
+    world_put(SERVICE("/shop/proxy"));
+    world_put(SERVICE("/shop/preview/proxy"));
+    world_connect(1);
+    world_run(0);
+    for (int is_deleted = 0; is_deleted < 2; is_deleted++) {
+        w.has_releases = true;
+        world_put(SERVICE("/shop/web"));
+        world_run(0);
+        assert_true(is_released("/shop/proxy") && !is_released("/shop/preview/proxy"));
+        if (is_deleted) {
+            world_delete("/shop/web");
+        } else {
+            world_end_release("/shop/web");
+        }
+        world_run(0);
+        assert_false(is_released("/shop/proxy"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_sound_counts_of_apps_reach_a_listener,
                                         world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(hosts_learn_of_a_release_and_of_its_end,
+                                        world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(a_release_of_a_compose_service_covers_its_project,
                                         world_setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
