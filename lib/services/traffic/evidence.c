@@ -38,3 +38,34 @@ char *plug_evidence_text(const struct mu_app *app, const struct mu_evidence *e)
                        grouped(e->old_bad, n[2]), grouped(e->old_requests, n[3]),
                        app->traffic_slow_ms > 0 ? slow : "");
 }
+
+char *plug_outage_text(const struct mu_evidence *e,
+                       const char *front_id,
+                       const char *changed_id)
+{
+    char n[4][GROUPED_MAX];
+    mu_auto_free char *what =
+        front_id != NULL
+            ? plug_format(
+                  "%s has failed nearly all requests since the new instances started",
+                  front_id)
+            : plug_strdup("The new instances have failed nearly all requests");
+    mu_auto_free char *other =
+        changed_id != NULL
+            ? plug_format(" The release also changes %s, which may be the cause.",
+                          changed_id)
+            : plug_strdup("");
+    return plug_format("%s (new: %s of %s requests failed; old: %s of %s).%s To accept "
+                       "such a version, set release.traffic.action to warn in x-muster.",
+                       what, grouped(e->new_bad, n[0]), grouped(e->new_requests, n[1]),
+                       grouped(e->old_bad, n[2]), grouped(e->old_requests, n[3]), other);
+}
+
+enum plug_baseline plug_baseline_of(const struct mu_evidence *e)
+{
+    if (e->old_bad >= PLUG_BASELINE_FAILURES) {
+        return PLUG_BASELINE_DOUBTFUL;
+    }
+    return e->old_requests >= PLUG_BASELINE_REQUESTS ? PLUG_BASELINE_GOOD
+                                                     : PLUG_BASELINE_UNKNOWN;
+}

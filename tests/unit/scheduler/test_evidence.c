@@ -160,12 +160,46 @@ static void an_outage_or_one_failure_does_not_spoil_a_version(void **state)
     }
 }
 
+static void keep_evidence(void *arg, const void *row)
+{
+    const struct mu_evidence *e = ((const struct mu_app_row *)row)->evidence;
+    *(struct mu_evidence *)arg = e != NULL ? *e : (struct mu_evidence){0};
+}
+
+static void the_next_leader_gets_the_baseline_of_a_compose_service(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t requests, bad, stored;
+    } steps[] = {{9, 0, 0}, {10, 0, 10}, {500, 2, 10}, {501, 3, 501}, {900, 400, 501}};
+    for (int is_service = 0; is_service < 2; is_service++) {
+        struct world w;
+        struct mu_app *app = version("/a", "new", 0);
+        if (is_service) {
+            make_service(app);
+        }
+        open_with_old(&w);
+        deploy(&w, app);
+        for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+            struct mu_evidence e = {.old_requests = steps[i].requests,
+                                    .old_bad = steps[i].bad};
+            assert_int_equal(give(&w, view_deployment(&w).id, &e), 0);
+            world_crash(&w);
+            assert_int_equal(
+                scheduler_query(w.s, &w.now, MU_Q_APPS, "/a", keep_evidence, &e), 1);
+            assert_int_equal(e.old_requests, is_service ? steps[i].stored : 0);
+        }
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_author_is_stored_with_the_change),
         cmocka_unit_test(evidence_prolongs_the_watch_and_is_stored_with_the_promotion),
         cmocka_unit_test(an_outage_or_one_failure_does_not_spoil_a_version),
+        cmocka_unit_test(the_next_leader_gets_the_baseline_of_a_compose_service),
         cmocka_unit_test(a_verdict_fails_a_release_but_not_its_rollback),
         cmocka_unit_test(no_verdict_fails_the_return_to_a_good_version),
     };

@@ -11,6 +11,7 @@
 #include "machine/releases/failure.h"
 #include "machine/releases/faults.h"
 #include "machine/tasks/tasks.h"
+#include "services/traffic/evidence.h"
 
 /* Most of its requests may have failed although they were too few for a verdict. A single
  * failure says nothing, and neither does an outage that also hit the old instances. */
@@ -57,6 +58,16 @@ static int fail_by_evidence(struct scheduler *s,
     return 0;
 }
 
+/* Growing numbers are not worth a commit. But the next leader needs the baseline to
+ * recognize an outage, and the old instances may be gone by then. */
+static bool is_worth_commit(const struct mu_app *def,
+                            const struct mu_evidence *kept,
+                            const struct mu_evidence *e)
+{
+    return kept->verdict != e->verdict ||
+           (plug_fails_by_outage(def) && plug_baseline_of(kept) != plug_baseline_of(e));
+}
+
 int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_error *err)
 {
     const struct queued_command *c = p->command;
@@ -88,11 +99,11 @@ int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_err
     if (rc < 0 || !c->evidence.is_set) {
         return rc;
     }
-    /* Growing numbers are not worth a commit. A failure and its evidence are stored with
-     * the rollback or the pause, and never before. */
+    /* A failure and its evidence are stored with the rollback or the pause, and never
+     * before. */
     struct scheduler_evidence *kept = &a->releases.v[n - 1].evidence;
     if (runs && (a->deployment->release.halt == HALT_FAILING ||
-                 kept->v.verdict == c->evidence.v.verdict)) {
+                 !is_worth_commit(a->versions.v[n - 1], &kept->v, &c->evidence.v))) {
         *kept = c->evidence;
     } else {
         version_notes_again(p, a, n - 1)->evidence = c->evidence;
