@@ -623,7 +623,11 @@ static void report_traffic(const struct follow *f)
     json_t *one;
     json_array_foreach (json_object_get(f->outcome, "traffic"), i, one) {
         const char *app = cli_text(one, "app"), *text = cli_text(one, "text");
-        if (cli_is(one, "verdict", "worse")) {
+        if (cli_is(one, "verdict", "worse") && f->s->has_compose) {
+            /* The release may have changed further services. */
+            cli_say(f->s, "Warning: %s: %s To roll back: muster compose rollback", app,
+                    text);
+        } else if (cli_is(one, "verdict", "worse")) {
             cli_say(f->s, "Warning: %s: %s To roll back: muster app rollback %s", app,
                     text, app);
         } else if (!f->s->is_brief) {
