@@ -7,6 +7,7 @@ import http.server
 import itertools
 import json
 import threading
+import time
 
 import cluster
 from cluster import check, wait
@@ -26,6 +27,10 @@ Row = collections.namedtuple("Row", "kind restart has_check has_volume replicas"
 ALL_ROWS = [Row(*values) for values in itertools.product(COMMANDS, [None, "unless-stopped"], [False, True], [False, True], [1, 2])]
 SHORT_ROWS = [Row("exits at once", "unless-stopped", False, True, 1), Row("exits after 3 s", "unless-stopped", False, False, 1),
               Row("never listens", None, False, False, 1), Row("starts slowly", None, False, False, 2), Row("missing image", None, True, True, 1)]
+
+# has_proxy, has_volume, has_check, replicas
+FAILING_ROWS = [(False, False, True, 2), (True, True, False, 1)]
+ALL_FAILING_ROWS = [*FAILING_ROWS, (False, True, False, 1), (True, False, True, 2)]
 
 
 def compose(p, *words):
@@ -105,6 +110,29 @@ def try_row(c, p, row):
     # An instance with a volume stops before its successor starts.
     if row.kind == "missing image" or not (row.has_volume or row.kind == "serves for 3 s"):
         check(set(seen) <= {"old", final}, "no request fails", seen, p.said)
+
+
+def a_version_that_fails_its_requests(c, p, has_proxy, has_volume, has_check, replicas):
+    """A maintenance page goes through, and a version that answers with 500 does not."""
+    def release(version, status):
+        answer = f"while read -r line && [ $${{#line}} -gt 1 ]; do :; done; printf 'HTTP/1.0 {status} X\\r\\n\\r\\n{version}'"
+        row = Row(None, "unless-stopped", has_check, has_volume, replicas)
+        web = {**site(p, row, "old", 'touch /tmp/ready; exec nc -ll -p 80 -e sh -c "$$ANSWER"'), "init": True, "environment": {"ANSWER": answer}}
+        services = {"web": web}
+        if has_proxy:
+            services["proxy"] = {"image": "old", "command": "nc -ll -p 80 -e nc web 80", "init": True,
+                                 "stop_grace_period": "0s", "expose": [80], "depends_on": ["web"], "x-muster": web.pop("x-muster")}
+        write(p, **services)
+        return compose(p, "up", "--wait")
+
+    check(release("old", 200) == 0, "the good version starts", p.said)
+    wait(lambda: all(visit(p) == "old" for _ in range(20)), "the good version serves")
+    with visitors(p):
+        time.sleep(6)  # Hosts report their counts every 5 seconds, and no route shows the baseline.
+        check(release("new", 500) == 1 and "failed nearly all requests" in p.said, "the release fails", p.said)
+        wait(lambda: all(visit(p) == "old" for _ in range(4)), f"the old version serves after:\n{p.said}")
+        check(release("closed", 503) == 0 and visit(p) == "status 503", "a maintenance page is deployed", p.said)
+        check(has_proxy or "To roll back: muster compose rollback" in p.said, "it gets a warning", p.said)
 
 
 def wait_follows_dockers_health(c, p):
@@ -192,6 +220,7 @@ def bad_versions_never_replace_good_ones():
         return True
 
     tests = [*cluster.if_long((a_migration_is_never_interrupted,), (a_new_image_keeps_its_files_when_another_service_fails,)),
+             *((a_version_that_fails_its_requests, *row) for row in (FAILING_ROWS if cluster.IS_SHORT else ALL_FAILING_ROWS)),
              (wait_follows_dockers_health,), *((try_row, row) for row in (SHORT_ROWS if cluster.IS_SHORT else ALL_ROWS))]
     with one_host() as c, concurrent.futures.ThreadPoolExecutor(4) as pool:
         for version in "old", "new":

@@ -1,5 +1,5 @@
 /* The extension `judge`: keeps a trial for each app whose instances are replaced, and
- * gives the verdicts of rule.h to the scheduler. See README.md. */
+ * gives the verdicts of rule.h and guard.h to the scheduler. See README.md. */
 #include <stdio.h>
 
 #include <muster/kind/extension.h>
@@ -9,6 +9,7 @@
 #include "apps/app_ports.h"
 #include "apps/task_key.h"
 #include "base/map.h"
+#include "guard.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "rule.h"
@@ -17,7 +18,8 @@
 
 enum {
     TICK_MS = 250,
-    RECENT_MS = 120000,
+    /* While an outage is suspected, each command prolongs the watch by this much. */
+    SUSPICION_MS = 7000,
     /* A roll may be over before its first request, so its trial goes on for this long. */
     AFTERMATH_MS = 40000,
     /* The hosts get this long to find a new leader, before a watch ends without them. */
@@ -28,6 +30,7 @@ enum {
 
 struct instance {
     bool is_new;
+    bool is_unproven; /* it is old, and from an unfinished release */
     uint64_t first_ms, faults;
     char agent_id[MU_ID_MAX]; /* of a new one */
 };
@@ -40,9 +43,11 @@ struct trial {
     struct mu_map instances; /* task id -> struct instance */
     struct jdg_score score;
     struct mu_evidence evidence;
-    uint64_t resume_ms; /* after a failover: the watch should last until then */
-    uint64_t end_ms;    /* of the aftermath; 0: the deployment runs */
-    bool may_fail, expects_requests, has_news, has_heard;
+    struct jdg_guard guard;
+    enum jdg_outage outage; /* the guard's last finding */
+    uint64_t resume_ms;     /* after a failover: the watch should last until then */
+    uint64_t end_ms;        /* of the aftermath; 0: the deployment runs */
+    bool may_fail, expects_requests, has_news, has_heard, has_warned;
     /* About the command that is under way. */
     bool is_sending, is_failing, is_last, is_dropped;
 };
@@ -58,9 +63,7 @@ struct judge {
     bool has_scheduler;
     int64_t lead_ms; /* wall: older deployments are inherited; 0: it does not lead yet */
     struct mu_map trials; /* app id -> struct trial */
-    /* App id -> struct jdg_counts, for the current RECENT_MS and for those before. */
-    struct mu_map recent[2];
-    uint64_t recent_end_ms;
+    struct jdg_recent recent;
 };
 
 static void clear_map(struct mu_map *map)
@@ -80,11 +83,22 @@ static void drop_trial(struct trial *t)
     }
     if (!t->is_sending) {
         clear_map(&t->instances);
+        jdg_guard_release(&t->guard);
         mu_app_unref(t->app);
         free(t->deployment);
         free(t->author);
         free(t);
     }
+}
+
+/* The fronts fail until the rollback or the next release has replaced the instances. */
+static void abandon_trial(struct trial *t)
+{
+    struct judge *j = t->judge;
+    mu_map_foreach (e, &t->guard.fronts) {
+        jdg_recent_excuse(&j->recent, e->key, j->host->now_ms(j->host));
+    }
+    drop_trial(t);
 }
 
 /* ---- silent hosts ---- */
@@ -154,17 +168,22 @@ static void on_judged(void *arg, const struct mu_command_result *result)
     struct trial *t = arg;
     plug_jobs_end(&t->judge->commands);
     t->is_sending = false;
+    if (result->status == MU_E_UNSUPPORTED) {
+        t->may_fail = false;
+        jdg_guard_release(&t->guard);
+    }
     if (result->status == 0 && t->evidence.verdict == MU_VERDICT_WORSE &&
-        !t->is_failing) {
+        !t->is_failing && !t->has_warned) {
+        t->has_warned = true;
         warn_of(t);
     }
-    if (t->is_dropped || result->status == MU_E_NOT_FOUND ||
-        (result->status == 0 && t->is_last)) {
+    if (t->is_dropped) {
         drop_trial(t);
+    } else if (result->status == MU_E_NOT_FOUND || (result->status == 0 && t->is_last)) {
+        abandon_trial(t);
     } else if (result->status < 0) {
         /* While another app has paused the deployment, the verdict waits for its turn. */
         t->has_news = true;
-        t->may_fail = t->may_fail && result->status != MU_E_UNSUPPORTED;
     }
 }
 
@@ -182,22 +201,24 @@ static const char *worst_task(const struct trial *t)
     return id;
 }
 
-static void send_verdict(struct trial *t, uint64_t hold_ms)
+static void send_verdict(struct trial *t, const struct jdg_finding *f, uint64_t hold_ms)
 {
     struct judge *j = t->judge;
-    bool speaks =
-        t->expects_requests || t->evidence.new_requests + t->evidence.old_requests > 0;
-    t->is_failing = t->evidence.verdict == MU_VERDICT_WORSE && t->may_fail;
-    mu_auto_free char *reason =
-        t->is_failing ? plug_evidence_text(t->app, &t->evidence) : NULL;
-    const char *ids[] = {t->deployment, t->app->id, reason,
-                         t->is_failing ? worst_task(t) : NULL};
+    bool is_outage = f->outage == JDG_OUTAGE_PROVED;
+    const struct mu_evidence *e = is_outage ? &f->evidence : &t->evidence;
+    bool speaks = t->expects_requests || e->new_requests + e->old_requests > 0;
+    t->is_failing = is_outage || (e->verdict == MU_VERDICT_WORSE && t->may_fail);
+    mu_auto_free char *reason = t->is_failing ? plug_evidence_text(t->app, e) : NULL;
+    const char *ids[] = {t->deployment, t->app->id, is_outage ? f->reason : reason, NULL};
+    if (t->is_failing) {
+        ids[3] = f->task_id != NULL ? f->task_id : worst_task(t);
+    }
     const struct mu_command_request command = {.struct_size = sizeof(command),
                                                .type = MU_CMD_RELEASE_JUDGE,
                                                .ids = ids,
                                                .id_count = t->is_failing ? 4 : 2,
                                                .hold_ms = hold_ms,
-                                               .evidence = speaks ? &t->evidence : NULL};
+                                               .evidence = speaks ? e : NULL};
     t->is_sending = j->core->submit(j->core, &command, on_judged, t, NULL) == 0;
     t->has_news = !t->is_sending;
     if (t->is_sending) {
@@ -208,24 +229,46 @@ static void send_verdict(struct trial *t, uint64_t hold_ms)
     }
 }
 
+/* Until when the watch should last. */
+static uint64_t wanted_watch_ms(const struct trial *t, uint64_t now_ms)
+{
+    if (t->end_ms != 0 || t->is_last || t->app->release.watch_ms == 0) {
+        return 0;
+    }
+    if (t->outage == JDG_OUTAGE_SUSPECTED) {
+        return now_ms + SUSPICION_MS;
+    }
+    if (t->evidence.verdict == MU_VERDICT_WORSE) {
+        return 0;
+    }
+    bool is_open = t->evidence.verdict == MU_VERDICT_TOO_LITTLE;
+    return is_open && t->score.doubt_ms > t->resume_ms ? t->score.doubt_ms : t->resume_ms;
+}
+
 static void settle_trial(struct trial *t, uint64_t now_ms)
 {
+    const struct jdg_finding finding = jdg_guard_judge(&t->guard, now_ms);
+    t->has_news = t->has_news || finding.outage != t->outage;
+    t->outage = finding.outage;
     if (t->evidence.verdict != MU_VERDICT_WORSE) {
         excuse_dead_hosts(t, now_ms);
         t->evidence = jdg_score_judge(&t->score);
+        /* The warning says that the release is not rolled back, so it has to wait. */
+        if (t->outage != JDG_NO_OUTAGE && t->evidence.verdict == MU_VERDICT_WORSE) {
+            t->evidence.verdict = MU_VERDICT_TOO_LITTLE;
+        }
     }
     bool is_over = t->end_ms != 0 && now_ms >= t->end_ms;
-    bool is_open = t->evidence.verdict == MU_VERDICT_TOO_LITTLE;
-    uint64_t until_ms =
-        is_open && t->score.doubt_ms > t->resume_ms ? t->score.doubt_ms : t->resume_ms;
-    t->is_last = is_over || t->evidence.verdict == MU_VERDICT_WORSE;
-    bool holds = until_ms > now_ms && t->end_ms == 0 && !t->is_last &&
-                 t->app->release.watch_ms > 0;
+    /* An outage can still follow a warning. */
+    t->is_last = is_over || t->outage == JDG_OUTAGE_PROVED ||
+                 (t->evidence.verdict == MU_VERDICT_WORSE && !t->guard.is_on);
+    uint64_t until_ms = wanted_watch_ms(t, now_ms);
     if (is_over && !t->has_news && !t->has_heard) {
         drop_trial(t);
-    } else if (t->has_news || t->is_last || holds) {
-        send_verdict(t, holds ? until_ms - now_ms : 0);
+    } else if (t->has_news || t->is_last || until_ms > now_ms) {
+        send_verdict(t, &finding, until_ms > now_ms ? until_ms - now_ms : 0);
     }
+    free(finding.reason);
 }
 
 static void on_judge_tick(void *arg)
@@ -245,19 +288,6 @@ static void on_judge_tick(void *arg)
 
 /* ---- counts ---- */
 
-static void age_recent(struct judge *j, uint64_t now_ms)
-{
-    if (now_ms >= j->recent_end_ms + RECENT_MS) {
-        clear_map(&j->recent[0]);
-    }
-    if (now_ms >= j->recent_end_ms) {
-        clear_map(&j->recent[1]);
-        j->recent[1] = j->recent[0];
-        j->recent[0] = (struct mu_map){0};
-        j->recent_end_ms = now_ms + RECENT_MS;
-    }
-}
-
 static void on_task_version(void *arg, const void *row)
 {
     *(int64_t *)arg = ((const struct mu_app_task_row *)row)->version_ms;
@@ -276,9 +306,49 @@ static struct instance *instance_of(struct trial *t, const char *task_id, uint64
         i = PLUG_NEW(struct instance);
         *i = (struct instance){.is_new = version_ms >= t->app->last_config_ms,
                                .first_ms = now_ms};
+        i->is_unproven = !i->is_new && plug_is_compose_service(t->app) &&
+                         jdg_project_is_unproven(core, t->app->id, task_id);
         (void)mu_map_put(&t->instances, task_id, i);
     }
     return i;
+}
+
+static uint64_t errors_of(const struct judge *j, const struct mu_request_count *count)
+{
+    /* The counts may come from a plugin that was built before ABI 0.13. */
+    bool can_tell = j->counts != NULL &&
+                    MU_HAS(struct mu_request_count_calls, j->counts, not_503) &&
+                    j->counts->not_503 != NULL;
+    return can_tell ? j->counts->not_503(count) : 0;
+}
+
+/* Returns true if the release of another service may have caused the count's failures. */
+static bool tell_guards(struct judge *j,
+                        const struct mu_request_count *count,
+                        const struct jdg_counts *c,
+                        uint64_t now_ms)
+{
+    bool is_explained = false;
+    mu_map_foreach (e, &j->trials) {
+        struct trial *t = e->value;
+        is_explained |=
+            jdg_guard_add_other(&t->guard, count->app_id, c, errors_of(j, count), now_ms);
+    }
+    return is_explained && count->bad > 0;
+}
+
+/* The faults of a version that is rolled back or replaced must not excuse the next one.
+ * t and i may be NULL. */
+static bool is_baseline(const struct judge *j,
+                        const struct trial *t,
+                        const struct instance *i,
+                        const struct mu_request_count *count)
+{
+    if (i != NULL) {
+        return i->is_new ? t->end_ms != 0 : !i->is_unproven;
+    }
+    return count->bad == 0 ||
+           !jdg_project_is_unproven(j->core, count->app_id, count->task_id);
 }
 
 static void on_request_count(void *arg, const struct mu_request_count *count)
@@ -291,25 +361,24 @@ static void on_request_count(void *arg, const struct mu_request_count *count)
         (count->bad + count->slow > 0 && may_be_dead(j, count->agent_id))) {
         return;
     }
-    age_recent(j, now_ms);
-    struct jdg_counts *recent = mu_map_get(&j->recent[0], count->app_id);
-    if (recent == NULL) {
-        recent = PLUG_NEW(struct jdg_counts);
-        (void)mu_map_put(&j->recent[0], count->app_id, recent);
-    }
     struct trial *t = mu_map_get(&j->trials, count->app_id);
     struct instance *i = t != NULL ? instance_of(t, count->task_id, now_ms) : NULL;
-    /* The faults of a version that is rolled back must not excuse the next one. */
-    if (i == NULL || !i->is_new || t->end_ms != 0) {
-        jdg_counts_add(recent, &c);
+    bool is_explained = tell_guards(j, count, &c, now_ms);
+    if (!is_explained && is_baseline(j, t, i, count)) {
+        jdg_recent_add(&j->recent, count->app_id, &c, now_ms);
+    } else {
+        jdg_recent_keep(&j->recent, count->app_id, now_ms);
     }
-    if (i == NULL) {
+    if (i == NULL || i->is_unproven) {
         return;
     }
     /* In the aftermath, each command is a commit. */
     t->has_news = t->has_news || t->end_ms == 0;
     if (!i->is_new) {
         jdg_score_add_old(&t->score, &c, now_ms);
+        if (!is_explained) {
+            jdg_guard_add_old(&t->guard, &c, now_ms);
+        }
         return;
     }
     if (t->resume_ms > now_ms && !t->has_heard) {
@@ -319,6 +388,7 @@ static void on_request_count(void *arg, const struct mu_request_count *count)
     (void)snprintf(i->agent_id, sizeof(i->agent_id), "%s", count->agent_id);
     i->faults += count->bad + (t->score.judges_speed ? count->slow : 0);
     jdg_score_add_new(&t->score, &c, i->first_ms, now_ms);
+    jdg_guard_add_new(&t->guard, count->requests, errors_of(j, count), now_ms);
 }
 
 /* ---- deployments ---- */
@@ -337,6 +407,39 @@ struct summons {
     const struct mu_deployment_row *deployment;
 };
 
+/* `stored` is what an earlier leader has stored about this release, or NULL. */
+static void take_baseline(struct trial *t,
+                          const struct mu_deployment_row *d,
+                          const struct mu_evidence *stored,
+                          uint64_t now_ms)
+{
+    struct judge *j = t->judge;
+    struct jdg_baseline baseline = jdg_recent_get(&j->recent, t->app->id, now_ms);
+    jdg_score_init(&t->score, t->app, stored);
+    if (j->counts == NULL || !plug_fails_by_outage(t->app)) {
+        jdg_counts_add(&t->score.all.old, &baseline.counts);
+        return;
+    }
+    const struct jdg_predecessor before = jdg_project_find_predecessor(j->core, t->app);
+    /* A new leader, or a release that was without traffic for long, leaves no counts. */
+    if (stored == NULL && baseline.counts.requests < JDG_MIN_REQUESTS) {
+        stored = &before.evidence;
+    }
+    if (stored != NULL) {
+        const struct jdg_baseline later = baseline;
+        baseline = jdg_baseline_restore(stored);
+        jdg_baseline_append(&baseline, &later);
+    }
+    t->score.all.old = baseline.counts;
+    const struct jdg_release release = {.core = j->core,
+                                        .app = t->app,
+                                        .deployment_id = t->deployment,
+                                        .deployment_ms = d->version_ms,
+                                        .min_requests = t->score.min_requests,
+                                        .replaces_unfinished = before.is_unfinished};
+    jdg_guard_init(&t->guard, &release, &baseline, &j->recent, now_ms);
+}
+
 static void open_trial(void *arg, const void *data)
 {
     const struct mu_deployment_row *d = ((struct summons *)arg)->deployment;
@@ -344,10 +447,12 @@ static void open_trial(void *arg, const void *data)
     const struct mu_app_row *row = data;
     const struct mu_app *app = row->app;
     uint64_t now_ms = j->host->now_ms(j->host);
+    bool is_compared =
+        plug_has_traffic_rule(app) || (j->counts != NULL && has_http_port(app));
     /* A person who resumes a paused release has overruled its verdict. */
     if (app->traffic_action == MU_TRAFFIC_OFF ||
         (row->evidence != NULL && row->evidence->verdict == MU_VERDICT_WORSE) ||
-        (!plug_has_traffic_rule(app) && (j->counts == NULL || !has_http_port(app)))) {
+        (!is_compared && !plug_fails_by_outage(app))) {
         return;
     }
     struct trial *t = PLUG_NEW(struct trial);
@@ -356,23 +461,21 @@ static void open_trial(void *arg, const void *data)
                         .deployment = mu_xstrdup(d->id),
                         .author = mu_xstrdup(d->author),
                         .number = row->number,
-                        .has_news = true};
+                        .has_news = is_compared};
     t->may_fail =
         app->traffic_action == MU_TRAFFIC_FAIL ||
         (app->traffic_action == MU_TRAFFIC_DEFAULT && app->release.canaries > 0);
-    t->expects_requests =
-        plug_has_traffic_rule(app) || (app->release.is_set && app->exposed_count > 0);
+    t->expects_requests = plug_has_traffic_rule(app) ||
+                          (is_compared && app->release.is_set && app->exposed_count > 0);
+    take_baseline(t, d, row->evidence, now_ms);
     bool is_inherited = j->lead_ms == 0 || d->version_ms < j->lead_ms;
-    t->resume_ms = is_inherited && t->may_fail ? now_ms + RESUME_MS : 0;
-    jdg_score_init(&t->score, app, row->evidence);
-    age_recent(j, now_ms);
-    for (size_t i = 0; i < MU_COUNT_OF(j->recent); i++) {
-        const struct jdg_counts *before = mu_map_get(&j->recent[i], app->id);
-        if (before != NULL) {
-            jdg_counts_add(&t->score.all.old, before);
-        }
+    if (is_inherited && (t->may_fail || jdg_baseline_is_good(&t->guard.own.baseline))) {
+        t->resume_ms = now_ms + RESUME_MS;
     }
     (void)mu_map_put(&j->trials, app->id, t);
+    if (!is_compared && t->guard.fronts.count == 0) {
+        drop_trial(t);
+    }
 }
 
 static void open_trials(void *arg, const void *row)
@@ -390,7 +493,7 @@ static void open_trials(void *arg, const void *row)
             continue;
         }
         if (t != NULL) {
-            drop_trial(t);
+            abandon_trial(t);
         }
         if (d->undoes == NULL &&
             j->core->query(j->core, MU_Q_APPS, id, open_trial, &s) <= 0) {
@@ -408,9 +511,14 @@ close_trials(struct judge *j, const struct mu_deployment_row *d, bool has_succee
             continue;
         }
         if (!has_succeeded) {
-            drop_trial(t);
+            abandon_trial(t);
             continue;
         }
+        /* The release may have fixed the service. Its own requests will tell. */
+        if (t->guard.is_on && !jdg_baseline_is_good(&t->guard.own.baseline)) {
+            jdg_recent_forget(&j->recent, t->app->id);
+        }
+        jdg_guard_release(&t->guard);
         bool is_cleared =
             !t->score.is_pooled && t->evidence.verdict == MU_VERDICT_NO_WORSE;
         t->end_ms = j->host->now_ms(j->host) + (is_cleared ? 0 : AFTERMATH_MS);
@@ -425,8 +533,7 @@ static void forget_trials(struct judge *j)
     mu_map_foreach_safe (e, &j->trials) {
         drop_trial(e->value);
     }
-    clear_map(&j->recent[0]);
-    clear_map(&j->recent[1]);
+    jdg_recent_release(&j->recent);
     j->lead_ms = 0;
 }
 

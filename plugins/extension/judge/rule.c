@@ -4,7 +4,6 @@
 #include <math.h>
 
 enum {
-    MIN_REQUESTS = 20,
     MIN_FAULTS = 5,
     MIN_FAULTY_PERIODS = 3,
     MIN_PERCENT = 2,
@@ -39,7 +38,7 @@ void jdg_score_init(struct jdg_score *s,
     *s = (struct jdg_score){
         .watch_ms = app->release.is_set ? app->release.watch_ms : USUAL_WATCH_MS,
         .min_requests =
-            app->traffic_min_requests > 0 ? app->traffic_min_requests : MIN_REQUESTS,
+            app->traffic_min_requests > 0 ? app->traffic_min_requests : JDG_MIN_REQUESTS,
         .has_own_minimum = app->traffic_min_requests > 0,
         .judges_speed = app->traffic_slow_ms > 0,
         .instances = app->instances,
@@ -207,7 +206,7 @@ static enum mu_verdict verdict_of(const struct jdg_score *s, const struct jdg_pe
         return is_plain && is_worse(s, JDG_BAD) ? MU_VERDICT_WORSE
                                                 : MU_VERDICT_TOO_LITTLE;
     }
-    bool is_open = sum->old.requests < within(s->min_requests, 0, MIN_REQUESTS);
+    bool is_open = sum->old.requests < within(s->min_requests, 0, JDG_MIN_REQUESTS);
     for (size_t f = 0; f < kinds_of_faults(s); f++) {
         if (is_worse(s, f)) {
             return MU_VERDICT_WORSE;

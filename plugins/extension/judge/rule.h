@@ -9,6 +9,8 @@
 
 /* Only the last periods are tested, so that good hours do not hide a late fault. */
 #define JDG_PERIODS 60u
+/* A verdict needs so many requests, unless the app has `minRequests`. */
+#define JDG_MIN_REQUESTS 20u
 
 enum jdg_fault { JDG_BAD, JDG_SLOW, JDG_FAULTS };
 struct jdg_counts {
