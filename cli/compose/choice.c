@@ -335,7 +335,7 @@ static json_t *ask_for_secrets(struct cmp_choice *c)
     return listing;
 }
 
-const json_t *cmp_list_secrets(void *arg)
+json_t *cmp_list_secrets(void *arg)
 {
     struct cmp_choice *c = arg;
     if (c->secret_names == NULL) {

@@ -23,7 +23,7 @@ bool cmp_choose_form(void *arg, const struct cmp_apps *all);
 /* See `read_cluster` of struct cmp_request. */
 void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
 /* See `list_secrets` of struct cmp_request. */
-const json_t *cmp_list_secrets(void *arg);
+json_t *cmp_list_secrets(void *arg);
 /* Warn of the bridge form, and name the ports of `group` that it opens. */
 void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
 

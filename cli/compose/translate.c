@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apps/compose/conventions.h"
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/anonymous.h"
 #include "cli/compose/backups.h"
@@ -374,7 +375,8 @@ static void translate_project(struct cmp_apps *all,
 struct stored_lookup {
     const struct cmp_world *world;
     const struct cmp_request *request;
-    char *group; /* NULL: not known yet. "": the project has no valid name */
+    char *group;     /* NULL: not known yet. "": the project has no valid name */
+    json_t *imports; /* NULL: not listed yet */
 };
 
 /* A line of .env can need a stored variable before the project's name is known. So a
@@ -394,13 +396,37 @@ static char *find_group_early(const struct stored_lookup *lookup)
     return group;
 }
 
-static const json_t *get_stored_row(void *arg, const char *directory, const char *key)
+static bool knows_group(struct stored_lookup *lookup)
 {
-    struct stored_lookup *lookup = arg;
     if (lookup->group == NULL) {
         lookup->group = find_group_early(lookup);
     }
-    if (lookup->group[0] == '\0') {
+    return lookup->group[0] != '\0';
+}
+
+static const json_t *get_stored_imports(void *arg)
+{
+    struct stored_lookup *lookup = arg;
+    if (lookup->imports != NULL || !knows_group(lookup)) {
+        return lookup->imports;
+    }
+    const char *name;
+    const json_t *row;
+    json_t *rows = lookup->request->list_secrets(lookup->request->arg);
+    mu_auto_free char *prefix = mu_xasprintf("%s" PLUG_IMPORTED_FILES, lookup->group + 1);
+    lookup->imports = json_array();
+    json_object_foreach (rows, name, row) {
+        if (cmp_begins(name, prefix) && json_object_get(row, "env_file") != NULL) {
+            (void)json_array_append(lookup->imports, json_object_get(row, "env_file"));
+        }
+    }
+    return lookup->imports;
+}
+
+static const json_t *get_stored_row(void *arg, const char *directory, const char *key)
+{
+    struct stored_lookup *lookup = arg;
+    if (!knows_group(lookup)) {
         return NULL;
     }
     mu_auto_free char *secret = mu_xasprintf("%s%s%s", lookup->group + 1, directory, key);
@@ -420,7 +446,7 @@ void cmp_translate(const struct cmp_world *world,
     cli_stack_init(stack);
     json_auto_t *scans = json_object(), *packs = json_object(), *facts = json_array();
     struct stored_lookup lookup = {.world = world, .request = request};
-    const struct cmp_stored_names stored = {get_stored_row, &lookup};
+    const struct cmp_stored_names stored = {get_stored_row, get_stored_imports, &lookup};
     struct cmp_run r = {.world = world,
                         .stored = request->list_secrets != NULL ? &stored : NULL,
                         .errors = out->errors,
@@ -467,6 +493,7 @@ void cmp_translate(const struct cmp_world *world,
         stack->group = json_object();
     }
     free(lookup.group);
+    json_decref(lookup.imports);
     mu_arena_release(&r.arena);
 }
 

@@ -54,6 +54,8 @@ struct cmp_stored_names {
     /* Lend the row of GET /muster/secrets, or return NULL. `directory` is one of
      * apps/project_secrets.h, or "/". */
     const json_t *(*get)(void *arg, const char *directory, const char *key);
+    /* Lend the list of the project's imported files (reading/imports.h). */
+    const json_t *(*get_imports)(void *arg);
     void *arg;
 };
 
@@ -68,10 +70,15 @@ struct cmp_run {
     size_t counted_bytes;
     /* The paths of all environment files, also of inactive services. May be NULL. */
     struct cmp_node *env_files;
+    /* The paths of the files that feed the interpolation. May be NULL. */
+    struct cmp_node *interpolation_files;
+    const char *folder;          /* the project's directory, as far as it is known */
     struct cmp_node *read_files; /* a map of cmp_read_file()'s absolute paths, or NULL */
     const struct cmp_stored_names *stored; /* NULL: there are none */
     /* The keys are the variables that got a value from this machine. May be NULL. */
     struct cmp_node *local_variables;
+    /* The keys are the imported variables that still have a line. May be NULL. */
+    struct cmp_node *overridden_imports;
     json_t *client_variables; /* see struct cmp_wishes */
     /* A gap is an unset variable without a default, or a missing environment file. */
     size_t gap_count;

@@ -19,7 +19,8 @@
 
 /* ---- records ---- */
 
-static const char *const record_lists[] = {"stored", "empty", "local", "omitted"};
+static const char *const record_lists[] = {"stored", "empty", "local", "omitted",
+                                           "scoped"};
 
 static bool is_in_record(const json_t *record, const char *name)
 {
@@ -30,15 +31,19 @@ static bool is_in_record(const json_t *record, const char *name)
     return has;
 }
 
+static void remove_from_list(json_t *list, const char *name)
+{
+    for (size_t k = json_array_size(list); k-- > 0;) {
+        if (plug_same_text(json_string_value(json_array_get(list, k)), name)) {
+            (void)json_array_remove(list, k);
+        }
+    }
+}
+
 static void remove_from_record(json_t *record, const char *name)
 {
     for (size_t i = 0; i < MU_COUNT_OF(record_lists); i++) {
-        json_t *list = json_object_get(record, record_lists[i]);
-        for (size_t k = json_array_size(list); k-- > 0;) {
-            if (plug_same_text(json_string_value(json_array_get(list, k)), name)) {
-                (void)json_array_remove(list, k);
-            }
-        }
+        remove_from_list(json_object_get(record, record_lists[i]), name);
     }
 }
 
@@ -74,7 +79,7 @@ bool verb_import_has_name(struct verb *v, const json_t *secrets, const char *nam
     return has;
 }
 
-void verb_import_note_unused(struct verb *v, const json_t *secrets, const char *name)
+void verb_import_note_reach(struct verb *v, const json_t *secrets, const char *name)
 {
     json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -84,6 +89,11 @@ void verb_import_note_unused(struct verb *v, const json_t *secrets, const char *
                      "Note: 'env_file' does not pass this value on, because %s was not "
                      "imported from %s. Write it into that file, and import the file.",
                      name, cli_text(record, "path"));
+        } else if (cmp_import_lists(record, "scoped", name)) {
+            cli_hint(
+                v->s,
+                "Note: %s was imported for 'env_file: %s', so ${%s} does not use it.",
+                name, cli_text(record, "path"), name);
         }
     }
 }
@@ -120,8 +130,9 @@ struct importing {
     const char *path;
     const char *import_path;  /* NULL: a pipe, which no `env_file` can name again */
     bool has_project, is_raw; /* the Compose file is read; it says `format: raw` */
-    json_t *env_files;        /* the keys are the import paths of all `env_file`s */
-    json_t *needed;           /* see `client_variables` of struct cmp_wishes */
+    bool is_scoped; /* the file is an `env_file`, and does not feed the interpolation */
+    json_t *env_files; /* the keys are the import paths of all `env_file`s */
+    json_t *needed;    /* see `client_variables` of struct cmp_wishes */
     struct cmp_node *all, *chosen;
 };
 
@@ -143,6 +154,9 @@ note_env_files(void *arg, struct cmp_run *r, const struct cmp_project *project)
             m->is_raw |= strcmp(path, own) == 0 && cmp_is(file, "format", "raw");
         }
     }
+    m->is_scoped = m->import_path != NULL && json_object_get(m->env_files, own) != NULL &&
+                   strcmp(own, ".env") != 0 &&
+                   !cmp_import_is_among(r, own, r->interpolation_files);
 }
 
 /* With -p, the verb has not read the Compose file, and there may be none. */
@@ -314,9 +328,10 @@ static int check_other_files(struct importing *m, const json_t *secrets)
 /* The names of earlier imports stay, because the user has removed their lines. */
 static json_t *extend_record(struct importing *m, const json_t *old)
 {
-    json_t *record = old != NULL ? json_deep_copy(old)
-                                 : json_pack("{sss[]s[]s[]s[]}", "path", m->import_path,
-                                             "stored", "empty", "local", "omitted");
+    json_t *record = old != NULL
+                         ? json_deep_copy(old)
+                         : json_pack("{sss[]s[]s[]s[]s[]}", "path", m->import_path,
+                                     "stored", "empty", "local", "omitted", "scoped");
     CMP_EACH(value, m->all)
     {
         const char *list = value->text[0] == '\0' ? "empty" : "local";
@@ -335,7 +350,66 @@ static json_t *extend_record(struct importing *m, const json_t *old)
     return record;
 }
 
-static int record_import(struct importing *m)
+/* Does this stored variable answer `${NAME}`? */
+static bool is_project_wide(struct verb *v, const json_t *secrets, const char *name)
+{
+    bool is = verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, name) != NULL;
+    json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
+    for (size_t i = 0; i < json_array_size(rows) && is; i++) {
+        is = !cmp_import_lists(json_object_get(json_array_get(rows, i), "env_file"),
+                               "scoped", name);
+    }
+    return is;
+}
+
+/* An import never narrows a variable, because a deployed `${NAME}` may depend on it.
+ * `before` is the list of secrets before the import. */
+static void scope_new_variables(struct importing *m, const json_t *before, json_t *record)
+{
+    MU_AUTO_BUF(wide, CMP_TEXT_MAX);
+    CMP_EACH(value, m->chosen)
+    {
+        if (is_project_wide(m->v, before, value->key)) {
+            (void)mu_buf_printf(&wide, "%s%s", wide.len > 0 ? ", " : "", value->key);
+        } else if (!cmp_import_lists(record, "scoped", value->key)) {
+            (void)json_array_append_new(json_object_get(record, "scoped"),
+                                        json_string(value->key));
+        }
+    }
+    if (wide.len > 0) {
+        cli_hint(m->v->s,
+                 "Note: These variables were already stored for the whole project, so "
+                 "${NAME} also has their imported values: %s",
+                 mu_buf_str(&wide));
+    }
+}
+
+/* Any other import makes its variables answer `${NAME}`, whichever file had them first.
+ */
+static int widen_variables(struct importing *m, const json_t *secrets)
+{
+    int status = CLI_DONE;
+    json_auto_t *rows = verb_stored_rows(m->v, secrets, PLUG_IMPORTED_FILES);
+    for (size_t i = 0; i < json_array_size(rows) && status == CLI_DONE; i++) {
+        const json_t *row = json_array_get(rows, i),
+                     *old = json_object_get(row, "env_file");
+        json_auto_t *record = json_deep_copy(old);
+        CMP_EACH(value, m->chosen)
+        {
+            if (cmp_import_lists(record, "scoped", value->key)) {
+                remove_from_list(json_object_get(record, "scoped"), value->key);
+                cli_hint(m->v->s, "Note: ${%s} and 'env_file: %s' now share this value.",
+                         value->key, cli_text(record, "path"));
+            }
+        }
+        if (old != NULL && !json_equal(record, old)) {
+            status = store_record(m->v, cli_text(row, "name"), record);
+        }
+    }
+    return status;
+}
+
+static int record_import(struct importing *m, const json_t *before)
 {
     struct verb *v = m->v;
     json_auto_t *secrets = NULL;
@@ -361,6 +435,9 @@ static int record_import(struct importing *m)
         cli_error(v->s, "The name of the file is not UTF-8.");
         return CLI_FAILED;
     }
+    if (m->is_scoped) {
+        scope_new_variables(m, before, record);
+    }
     status = store_record(v, verb_stored_name(v, PLUG_IMPORTED_FILES, key), record);
     if (status == CLI_DONE) {
         cli_say(v->s,
@@ -381,8 +458,11 @@ static int store_import(struct importing *m)
     int status = verb_stored_list(m->v, &secrets);
     status = status != CLI_DONE ? status : check_other_files(m, secrets);
     status = status != CLI_DONE ? status : verb_store_variables(m->v, m->chosen);
+    if (status == CLI_DONE && !m->is_scoped) {
+        status = widen_variables(m, secrets);
+    }
     if (status == CLI_DONE && m->import_path != NULL) {
-        status = record_import(m);
+        status = record_import(m, secrets);
     }
     bool is_env_file =
         m->import_path != NULL && json_object_get(m->env_files, m->import_path) != NULL;

@@ -11,8 +11,8 @@ int verb_import(struct verb *v, const char *path, const char *const *names, size
 json_t *verb_import_paths(struct verb *v, const json_t *secrets, const char *name);
 /* Whether a record has the name, also as that of an empty or skipped variable. */
 bool verb_import_has_name(struct verb *v, const json_t *secrets, const char *name);
-/* Name the files that have the variable, but do not pass on its stored value. */
-void verb_import_note_unused(struct verb *v, const json_t *secrets, const char *name);
+/* Name the files that do not pass on the variable's stored value, or that alone do. */
+void verb_import_note_reach(struct verb *v, const json_t *secrets, const char *name);
 /* Take the names out of the records. A record without stored variables is deleted. */
 int verb_import_forget(struct verb *v,
                        const json_t *secrets,

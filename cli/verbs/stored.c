@@ -35,7 +35,7 @@ static int set_variable(struct verb *v, const char *name, const char *path)
     status = verb_stored_list(v, &secrets);
     status = status != CLI_DONE ? status : verb_store_variables(v, values);
     if (status == CLI_DONE) {
-        verb_import_note_unused(v, secrets, name);
+        verb_import_note_reach(v, secrets, name);
     }
     return status;
 }

@@ -164,6 +164,38 @@ def an_imported_variable_is_not_lost_in_silence():
     check("db.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
 
 
+def an_env_file_does_not_feed_the_interpolation():
+    def wanted(*names):
+        return {"environment": {"OWN": None, **{f"GETS_{name}": f"${{{name}:-no}}" for name in names}}}
+    laptop = Checkout("scoped", "shop/scoped", {"db": service(env_file="db.env"), "web": service(**wanted("OWN", "EARLIER", "BOTH", "PIPED"))})
+
+    def check_web_gets(names, why, *flags):
+        environment = json.loads(laptop(*flags, "config", "--format=json"))["services"]["web"]["environment"]
+        check({name for name, value in environment.items() if value not in (None, "no")} == set(names.split()), why, environment)
+    laptop("variables", "set", "EARLIER", given=MARK)
+    (laptop.dir / "db.env").write_text("".join(f"{name}=a\n" for name in ("OWN", "EARLIER", "BOTH", "PIPED")))
+    for _ in range(2):
+        laptop("variables", "import", "db.env")
+        check_web_gets("GETS_EARLIER", "an import scopes only the variables that it creates")
+    (laptop.dir / "db.env").write_text("")
+    check_web_gets("OWN GETS_OWN GETS_EARLIER GETS_BOTH GETS_PIPED", "--env-file feeds the interpolation", "--env-file=db.env")
+    (laptop.dir / ".env").write_text("BOTH=a\n")
+    laptop("variables", "import", ".env")
+    laptop("variables", "import", "-", given=f"PIPED={MARK}\n")
+    check("env_file: db.env" in laptop("variables", "set", "OWN", given=f"{MARK}2"), "a rotation tells the variable's reach")
+    (laptop.dir / ".env").unlink()
+    check_web_gets("GETS_EARLIER GETS_BOTH GETS_PIPED", "other imports widen a variable, and a rotation does not")
+
+    laptop.file["services"] = {"db": service(env_file="db.env", environment={"URL": "${OWN:?}"})}
+    check("env_file: db.env" in laptop("up", "--wait", status=1), "the error tells why the stored value does not count")
+    laptop.file["services"]["db"]["environment"]["URL"] = "${OWN:-}"
+    check("overrides" not in laptop("up", "--wait", OWN="shell"), "the shell does not override a scoped variable")
+    check(inside("shop/scoped/db", "echo $OWN $URL") == f"{MARK}2 shell\n", "each has its own value")
+    check("OWN was set" in laptop("up", "--wait", status=1), "the file's variable does not hide that ${OWN} becomes empty")
+    (laptop.dir / "db.env").write_text("OWN=development\n")
+    check("[y/N]" in laptop("up", "--wait", OWN="shell", typed="n\n", status=1), "a line of the file does override it")
+
+
 def a_laptop_changes_production_only_on_purpose():
     ci = Checkout("accident", "shop/accident", {"web": service(environment={"A": "${V}"}, secrets=["key"])}, secrets={"key": {"file": "key"}})
     (ci.dir / "key").write_text("production")
@@ -366,6 +398,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
+                             an_env_file_does_not_feed_the_interpolation,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,

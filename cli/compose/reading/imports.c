@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "cli/apply/origin_rules.h"
 #include "cli/compose/reading/references.h"
+#include "cli/fields.h"
 #include "kit/texts.h"
 
 const char *cmp_import_path(struct cmp_run *r, const char *folder, const char *path)
@@ -50,6 +51,46 @@ bool cmp_import_lists(const json_t *record, const char *list, const char *name)
         }
     }
     return false;
+}
+
+bool cmp_import_is_among(struct cmp_run *r,
+                         const char *import_path,
+                         const struct cmp_node *paths)
+{
+    CMP_EACH(path, paths)
+    {
+        if (strcmp(cmp_import_path(r, r->folder, path->text), import_path) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *cmp_import_scope(struct cmp_run *r, const char *name)
+{
+    size_t i;
+    const char *scope = NULL;
+    const json_t *record,
+        *records = r->stored != NULL ? r->stored->get_imports(r->stored->arg) : NULL;
+    json_array_foreach (records, i, record) {
+        if (!cmp_import_lists(record, "scoped", name)) {
+            continue;
+        }
+        scope = cli_text(record, "path");
+        /* The import cannot know that a later command has this file as --env-file. */
+        if (cmp_import_is_among(r, scope, r->interpolation_files)) {
+            return NULL;
+        }
+    }
+    return scope;
+}
+
+bool cmp_import_is_overridden(struct cmp_run *r, const char *name)
+{
+    bool has_line = cmp_member(r->overridden_imports, name) != NULL;
+    return (has_line || cmp_member(r->local_variables, name) != NULL) &&
+           cmp_reference_to(r, name) != NULL &&
+           (has_line || cmp_import_scope(r, name) == NULL);
 }
 
 static void put_imported_list(struct cmp_run *r,

@@ -14,6 +14,15 @@ const char *cmp_import_key(struct cmp_run *r, const char *import_path);
  */
 const json_t *cmp_import_get(struct cmp_run *r, const char *import_path);
 bool cmp_import_lists(const json_t *record, const char *list, const char *name);
+/* Does the list of paths have this file? `paths` may be NULL. */
+bool cmp_import_is_among(struct cmp_run *r,
+                         const char *import_path,
+                         const struct cmp_node *paths);
+/* The file to whose services this stored variable is limited. NULL: the variable answers
+ * `${NAME}`. */
+const char *cmp_import_scope(struct cmp_run *r, const char *name);
+/* Does a value of this machine take the place of this stored variable anywhere? */
+bool cmp_import_is_overridden(struct cmp_run *r, const char *name);
 /* Put the stored and the empty variables of the record into the map, as if the file at
  * `path` had them. */
 void cmp_import_put(struct cmp_run *r,

@@ -300,13 +300,17 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
     const char *usual = cmp_path(f->r, f->folder, ".env");
     const char *off = cmp_variable(&f->scope, "COMPOSE_DISABLE_ENV_FILE");
     bool is_off = off != NULL && (strcmp(off, "1") == 0 || strcasecmp(off, "true") == 0);
-    if (cmp_first(env_files) == NULL && !is_off && is_a_file(f->r, usual)) {
-        cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
+    if (cmp_first(env_files) == NULL && !is_off) {
+        append_text(f->r, f->r->interpolation_files, usual);
+        if (is_a_file(f->r, usual)) {
+            cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
+        }
     }
     record_env_files(f->r, env_files);
     CMP_EACH(file, env_files)
     {
         const char *path = cmp_path(f->r, file->folder, file->text);
+        append_text(f->r, f->r->interpolation_files, path);
         if (!is_tolerated_gap(f->r, path)) {
             cmp_env_file_read(f->r, &f->scope, file, path, false);
         }
@@ -651,11 +655,10 @@ static void read_imported_file(struct file_set *f,
     }
     CMP_EACH(pair, scope->map)
     {
-        if (cmp_import_lists(record, "stored", pair->key)) {
-            cmp_note_use(r, pair, CMP_USES_VARIABLE, pair->key);
-            if (!cmp_reference_find(r, pair->text, &ref)) {
-                cmp_note_local(r, pair->key);
-            }
+        if (cmp_import_lists(record, "stored", pair->key) &&
+            !cmp_reference_find(r, pair->text, &ref)) {
+            cmp_note_local(r, pair->key);
+            cmp_put_text(r, r->overridden_imports, pair->key, "");
         }
     }
 }
@@ -764,6 +767,9 @@ bool cmp_project_read(struct cmp_run *r,
         request->env_files.count > 0
             ? list_of_texts(r, request->env_files.v, request->env_files.count)
             : list_in_variable(&start, "COMPOSE_ENV_FILES", ",");
+    r->folder = start.folder;
+    r->interpolation_files = cmp_new(r, CLI_NODE_LIST, NULL);
+    r->overridden_imports = cmp_new(r, CLI_NODE_MAP, NULL);
     read_variables(&start, env_files);
     const struct cmp_node *paths = choose_files(&start, request, &out->override_file);
     if (paths->first == NULL) {
@@ -773,6 +779,7 @@ bool cmp_project_read(struct cmp_run *r,
                          {&start.scope, NULL},
                          given != NULL ? given : folder_of(r, paths->first->text),
                          0};
+    r->folder = f.folder;
     /* COMPOSE_FILE may lead to another folder, which has its own .env. */
     if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
         read_variables(&f, NULL);

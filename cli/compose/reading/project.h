@@ -66,7 +66,7 @@ struct cmp_request {
      * together with get_image. */
     bool (*needs_build)(void *arg, const json_t *wish);
     /* Lend `secret_names` of struct cmp_cluster. The function may be NULL. */
-    const json_t *(*list_secrets)(void *arg);
+    json_t *(*list_secrets)(void *arg);
     /* See stored/registry_auth.h. The function may be NULL. */
     void (*store_credentials)(void *arg, const struct cmp_apps *all);
     bool only_names; /* the reading stops when it has the project's name */

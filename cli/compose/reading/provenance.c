@@ -6,6 +6,7 @@
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/apps.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/fields.h"
 #include "kit/texts.h"
 
@@ -173,10 +174,16 @@ static void collect_secret_names(const struct cmp_app *a, struct mu_strings *out
     }
 }
 
-static bool is_overridden(struct cmp_run *r, const char *name)
+/* `deployed` is the field `secrets` of the deployed service. */
+static void note_if_replaced(struct cmp_run *r,
+                             const json_t *deployed,
+                             const char *name,
+                             struct cmp_service_sources *out)
 {
-    return cmp_member(r->local_variables, name) != NULL && r->stored != NULL &&
-           r->stored->get(r->stored->arg, PLUG_STORED_VARIABLES, name) != NULL;
+    mu_auto_free char *key = mu_xasprintf(PLUG_VARIABLE_PREFIX "%s", name);
+    if (json_object_get(deployed, key) != NULL && cmp_import_is_overridden(r, name)) {
+        add_source_name(&out->replaced, name);
+    }
 }
 
 static void collect_replaced(const struct cmp_apps *all,
@@ -188,10 +195,14 @@ static void collect_replaced(const struct cmp_apps *all,
     const json_t *deployed =
         json_object_get(a->is_job ? json_object_get(stored, "run") : stored, "secrets");
     for (size_t i = 0; i < out->variables.count; i++) {
-        const char *name = out->variables.v[i];
-        mu_auto_free char *key = mu_xasprintf(PLUG_VARIABLE_PREFIX "%s", name);
-        if (json_object_get(deployed, key) != NULL && is_overridden(all->r, name)) {
-            add_source_name(&out->replaced, name);
+        note_if_replaced(all->r, deployed, out->variables.v[i], out);
+    }
+    for (size_t i = 0; i < out->env_files.count; i++) {
+        const struct cmp_env_file_source *file = &out->env_files.v[i];
+        for (size_t k = 0; k < file->names.count; k++) {
+            if (!plug_is_listed(&file->imported, file->names.v[k])) {
+                note_if_replaced(all->r, deployed, file->names.v[k], out);
+            }
         }
     }
     CMP_EACH(entry, stored != NULL ? cmp_get(a->service, "secrets") : NULL)
@@ -201,7 +212,8 @@ static void collect_replaced(const struct cmp_apps *all,
             "environment");
         for (const struct cmp_use *use = variable != NULL ? variable->uses : NULL;
              use != NULL; use = use->next) {
-            if (use->kind == CMP_USES_VARIABLE && is_overridden(all->r, use->name)) {
+            if (use->kind == CMP_USES_VARIABLE &&
+                cmp_import_is_overridden(all->r, use->name)) {
                 add_source_name(&out->replaced_in_secrets, use->name);
             }
         }
@@ -223,8 +235,8 @@ void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *o
             .id = mu_xstrdup(a->original != NULL ? a->original->id : a->id),
             .is_one_off = a->original != NULL};
         collect_settings(all, a, &service);
-        collect_replaced(all, a, &service);
         collect_env_files(all->r, a->service, &service);
+        collect_replaced(all, a, &service);
         collect_secret_names(a, &service.secrets);
         MU_VEC_PUSH(&out->services, service);
     }

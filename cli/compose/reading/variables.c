@@ -84,7 +84,10 @@ const char *cmp_use_variable(struct cmp_run *r,
 {
     const struct cmp_node *n = find_variable(scope, name);
     const struct cmp_use *before = user->uses;
-    const char *value = n != NULL ? n->text : cmp_reference_to(r, name);
+    const char *value = n != NULL ? n->text : NULL;
+    if (n == NULL && cmp_import_scope(r, name) == NULL) {
+        value = cmp_reference_to(r, name);
+    }
     if (value == NULL && cmp_import_lists(cmp_import_get(r, ".env"), "empty", name)) {
         value = "";
     }
@@ -115,15 +118,27 @@ static size_t variable_length(const char *s)
                : 0;
 }
 
+/* The end of a message about an unset variable. */
+static const char *advise_on_unset(struct cmp_run *r, const char *name, const char *usual)
+{
+    const char *file = cmp_import_scope(r, name);
+    if (file == NULL) {
+        return usual;
+    }
+    return mu_arena_printf(&r->arena,
+                           "The stored value is only for 'env_file: %s'. To use it here "
+                           "too, add it to .env, and import that file.",
+                           file);
+}
+
 static void put_variable(struct expansion *x, const char *name, bool may_be_unset)
 {
     const char *value = cmp_use_variable(x->r, x->scope, name, x->at);
     if (value == NULL && !may_be_unset) {
         x->r->gap_count++;
-        cmp_warn(x->r, x->at,
-                 "The variable %s is not set, so it counts as empty. Set it, or write $$ "
-                 "for a dollar sign.",
-                 name);
+        cmp_warn(x->r, x->at, "The variable %s is not set, so it counts as empty. %s",
+                 name,
+                 advise_on_unset(x->r, name, "Set it, or write $$ for a dollar sign."));
     } else if (value != NULL && !mu_utf8_is_valid(value, strlen(value))) {
         cmp_error(x->r, x->at, "The value of the variable %s is not UTF-8.", name);
     } else if (value != NULL) {
@@ -168,12 +183,13 @@ static bool expand_braces(struct expansion *x, const char *s, const char *end, i
     if (*sign == '?' && !is_set && x->r->tolerates_gaps) {
         x->r->gap_count++;
     } else if (*sign == '?' && !is_set) {
-        cmp_error(x->r, x->at,
-                  "The variable %s needs a value%s%.*s. Set it, or add it to .env. If "
-                  "it is used only in environment, command, health checks or secrets, "
-                  "you can also store it with "
-                  "'muster compose variables set'.",
-                  name, sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1);
+        const char *advice = advise_on_unset(
+            x->r, name,
+            "Set it, or add it to .env. If it is used only in environment, command, "
+            "health checks or secrets, you can also store it with "
+            "'muster compose variables set'.");
+        cmp_error(x->r, x->at, "The variable %s needs a value%s%.*s. %s", name,
+                  sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1, advice);
     } else if (*sign != '+') {
         put_variable(x, name, true);
     }

@@ -16,7 +16,7 @@ struct cmp_node *cmp_process_variables(struct cmp_run *r);
 /* The value, or NULL if the variable is not set. */
 const char *cmp_variable(const struct cmp_scope *scope, const char *name);
 /* The same, and note the use at `user` (provenance.h). A variable that only the cluster
- * has gives a reference (references.h). */
+ * has gives a reference (references.h), unless it is scoped (imports.h). */
 const char *cmp_use_variable(struct cmp_run *r,
                              const struct cmp_scope *scope,
                              const char *name,

@@ -2,6 +2,7 @@
 #include "cli/compose/stored/uses.h"
 
 #include "base/alloc.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/compose/reading/references.h"
 #include "cli/compose/stored/shell.h"
 #include "cli/fields.h"
@@ -135,7 +136,8 @@ void cmp_stored_warn(const struct cmp_apps *all)
     CMP_EACH(variable, all->r->local_variables)
     {
         if (is_stored_secret(all,
-                             project_secret(all, PLUG_STORED_VARIABLES, variable->key))) {
+                             project_secret(all, PLUG_STORED_VARIABLES, variable->key)) &&
+            cmp_import_is_overridden(all->r, variable->key)) {
             (void)mu_buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", variable->key);
         }
     }

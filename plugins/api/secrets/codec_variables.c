@@ -131,6 +131,7 @@ static void write_imported_file(const struct sec_variables *v,
     write_imported_names(w, record, "empty");
     write_imported_names(w, record, "local");
     write_imported_names(w, record, "omitted");
+    write_imported_names(w, record, "scoped");
     mu_jw_object_end(w);
 }
 

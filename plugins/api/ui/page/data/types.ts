@@ -1026,6 +1026,7 @@ export interface Secret {
     empty: string[]; // Its variables with an empty value.
     local: string[]; // Its variables that cannot be stored.
     omitted: string[]; // Its variables that an import of named variables left out.
+    scoped: string[]; // Those of `stored` that only services with this `env_file` get. They are not used for interpolation.
   }; // Only for the kind `env_file`. Absent if the leader cannot decrypt the record.
 }
 
