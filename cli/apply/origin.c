@@ -277,7 +277,7 @@ json_t *cli_origins_describe(const struct cli_applying *a)
 struct origin_check {
     const struct cli_applying *a;
     struct origin_checkout checkout;
-    struct mu_strings read_files;
+    struct mu_strings read_files, imported;
     json_t *reasons; /* a sentence -> the ids that it concerns */
 };
 
@@ -325,6 +325,15 @@ static void explain_origin_gaps(struct origin_check *k,
                           mu_xasprintf("the variable %s was set, and is now unset",
                                        gaps->variables.v[i]));
     }
+    for (size_t i = 0; i < gaps->imports.count; i++) {
+        const char *file = gaps->imports.v[i], *colon = strrchr(file, ':');
+        add_origin_reason(
+            k, id,
+            mu_xasprintf("%s was imported from %.*s, which 'env_file' no longer "
+                         "names. Restore that name, or import the variable from "
+                         "the new file",
+                         colon + 1, (int)(colon - file), file));
+    }
 }
 
 static void check_one_origin(struct origin_check *k,
@@ -338,6 +347,7 @@ static void check_one_origin(struct origin_check *k,
     decode_origin_names(json_object_get(record, "variables"), &recorded.variables);
     struct cli_origin_facts now = {.repository = k->checkout.repository,
                                    .read_files = k->read_files,
+                                   .imported = k->imported,
                                    .variables = service->variables,
                                    .unset = service->unset,
                                    .environment = service->environment};
@@ -357,6 +367,7 @@ static void check_one_origin(struct origin_check *k,
     }
     mu_strings_release(&gaps.files);
     mu_strings_release(&gaps.variables);
+    mu_strings_release(&gaps.imports);
     mu_strings_release(&now.deleted_files);
     mu_strings_release(&now.env_files);
     mu_strings_release(&recorded.files);
@@ -395,6 +406,10 @@ int cli_origins_check(const struct cli_applying *a)
         mu_auto_free char *name = name_in_checkout(&k.checkout, p->read_files.v[i]);
         mu_strings_add(&k.read_files, name);
     }
+    for (i = 0; i < p->imported.count; i++) {
+        mu_auto_free char *name = name_in_checkout(&k.checkout, p->imported.v[i]);
+        mu_strings_add(&k.imported, name);
+    }
     json_array_foreach (rows, i, row) {
         const struct cmp_service_sources *service =
             sources_with_id(stack, cli_text(row, "id"));
@@ -409,6 +424,7 @@ int cli_origins_check(const struct cli_applying *a)
         }
     }
     mu_strings_release(&k.read_files);
+    mu_strings_release(&k.imported);
     close_origin_checkout(&k.checkout);
     return json_object_size(reasons) > 0
                ? report_origin_reasons(a->s, reasons, a->is_diff)

@@ -48,6 +48,15 @@ is_variable_lost(const char *name, const struct cli_origin_facts *now, bool has_
            !plug_is_listed(&now->environment, colon + 1);
 }
 
+/* The lines of a renamed file move with it, but its imported variables do not. */
+static bool
+is_import_lost(const char *name, const struct cli_origin_facts *now, bool has_same_root)
+{
+    const char *colon = strrchr(name, ':');
+    return colon != NULL && lists_origin_file(&now->imported, name, has_same_root) &&
+           !plug_is_listed(&now->environment, colon + 1);
+}
+
 bool cli_origin_compare(const struct cli_origin *recorded,
                         const struct cli_origin_facts *now,
                         struct cli_origin_gaps *out)
@@ -67,9 +76,12 @@ bool cli_origin_compare(const struct cli_origin *recorded,
     for (size_t i = 0; i < recorded->variables.count; i++) {
         if (is_variable_lost(recorded->variables.v[i], now, knows_both)) {
             mu_strings_add(&out->variables, recorded->variables.v[i]);
+        } else if (is_import_lost(recorded->variables.v[i], now, knows_both)) {
+            mu_strings_add(&out->imports, recorded->variables.v[i]);
         }
     }
-    return out->has_other_repository || out->files.count > 0 || out->variables.count > 0;
+    return out->has_other_repository || out->files.count > 0 ||
+           out->variables.count > 0 || out->imports.count > 0;
 }
 
 bool cli_origin_is_new_file(const struct mu_strings *recorded,

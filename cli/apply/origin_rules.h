@@ -20,11 +20,14 @@ struct cli_origin_facts {
     struct mu_strings read_files, deleted_files;
     struct mu_strings variables, unset; /* of those that the service refers to */
     struct mu_strings env_files, environment;
+    struct mu_strings imported; /* FILE:NAME of the project's imported variables */
 };
 
 struct cli_origin_gaps {
     bool has_other_repository;
-    struct mu_strings files, variables; /* the caller releases both */
+    /* The caller releases the lists. */
+    struct mu_strings files, variables;
+    struct mu_strings imports; /* FILE:NAME, where the service no longer names FILE */
 };
 
 /* Returns whether there is any gap. */

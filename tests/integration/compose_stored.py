@@ -160,8 +160,16 @@ def an_imported_variable_is_not_lost_in_silence():
     (laptop.dir / "db.env").write_text("LEVEL=info\n")
     call("sh", "-ec", f"cd {laptop.dir}; git init -q; git add db.env")
     laptop("up", "--wait")
+    call("git", "-C", laptop.dir, "mv", "db.env", "new.env")
+    laptop.file["services"]["db"]["env_file"] = "new.env"
+    said = laptop("up", "--wait", status=1)
+    check("PW was imported from db.env" in said and "No service gets PW" in said, "a renamed file stops the deploy", said)
+    (laptop.dir / "new.env").write_text(f"PW={MARK}\n")
+    laptop("variables", "import", "new.env")
+    (laptop.dir / "new.env").write_text("LEVEL=info\n")
+    check("PW" not in laptop("up", "--wait"), "an import under the new name is the remedy")
     laptop("variables", "rm", "PW")
-    check("db.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
+    check("new.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
 
 
 def an_env_file_does_not_feed_the_interpolation():

@@ -41,6 +41,11 @@ const json_t *cmp_import_get(struct cmp_run *r, const char *import_path)
     return record;
 }
 
+const json_t *cmp_import_records(const struct cmp_run *r)
+{
+    return r->stored != NULL ? r->stored->get_imports(r->stored->arg) : NULL;
+}
+
 bool cmp_import_lists(const json_t *record, const char *list, const char *name)
 {
     size_t i;
@@ -70,8 +75,7 @@ const char *cmp_import_scope(struct cmp_run *r, const char *name)
 {
     size_t i;
     const char *scope = NULL;
-    const json_t *record,
-        *records = r->stored != NULL ? r->stored->get_imports(r->stored->arg) : NULL;
+    const json_t *record, *records = cmp_import_records(r);
     json_array_foreach (records, i, record) {
         if (!cmp_import_lists(record, "scoped", name)) {
             continue;
@@ -91,6 +95,48 @@ bool cmp_import_is_overridden(struct cmp_run *r, const char *name)
     return (has_line || cmp_member(r->local_variables, name) != NULL) &&
            cmp_reference_to(r, name) != NULL &&
            (has_line || cmp_import_scope(r, name) == NULL);
+}
+
+static bool has_named_file(struct cmp_run *r, const char *name)
+{
+    size_t i;
+    const json_t *record, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        if (cmp_import_lists(record, "stored", name) &&
+            cmp_import_is_among(r, cli_text(record, "path"), r->env_files)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The origins miss a file that is renamed before its variables are first deployed. */
+void cmp_import_warn_unnamed(struct cmp_run *r)
+{
+    size_t i, k;
+    json_t *listed;
+    const json_t *record, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        const char *path = cli_text(record, "path");
+        if (cmp_import_is_among(r, path, r->env_files)) {
+            continue;
+        }
+        json_auto_t *names = json_array();
+        json_array_foreach (json_object_get(record, "scoped"), k, listed) {
+            if (!has_named_file(r, json_string_value(listed))) {
+                (void)json_array_append(names, listed);
+            }
+        }
+        if (json_array_size(names) > 0) {
+            mu_auto_free char *joined = cli_joined(names);
+            cmp_warn(
+                r, NULL,
+                "No service gets %s, because no 'env_file' names '%s'. If you have "
+                "renamed that file, import the variables from the new one. Otherwise "
+                "remove them with 'muster compose variables rm'.",
+                joined, path);
+        }
+    }
 }
 
 static void put_imported_list(struct cmp_run *r,

@@ -13,6 +13,8 @@ const char *cmp_import_key(struct cmp_run *r, const char *import_path);
 /* Lend the record, as `env_file` in GET /muster/secrets. NULL: the file is not imported.
  */
 const json_t *cmp_import_get(struct cmp_run *r, const char *import_path);
+/* Lend the list of all records of the project, or return NULL. */
+const json_t *cmp_import_records(const struct cmp_run *r);
 bool cmp_import_lists(const json_t *record, const char *list, const char *name);
 /* Does the list of paths have this file? `paths` may be NULL. */
 bool cmp_import_is_among(struct cmp_run *r,
@@ -23,6 +25,8 @@ bool cmp_import_is_among(struct cmp_run *r,
 const char *cmp_import_scope(struct cmp_run *r, const char *name);
 /* Does a value of this machine take the place of this stored variable anywhere? */
 bool cmp_import_is_overridden(struct cmp_run *r, const char *name);
+/* Warn of scoped variables whose file the project does not name. */
+void cmp_import_warn_unnamed(struct cmp_run *r);
 /* Put the stored and the empty variables of the record into the map, as if the file at
  * `path` had them. */
 void cmp_import_put(struct cmp_run *r,

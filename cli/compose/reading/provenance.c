@@ -220,9 +220,30 @@ static void collect_replaced(const struct cmp_apps *all,
     }
 }
 
+static void collect_imported(struct cmp_run *r, struct mu_strings *out)
+{
+    size_t i, k;
+    const json_t *record, *name, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        const char *path =
+            cmp_absolute(r, cmp_path(r, r->folder, cli_text(record, "path")));
+        json_array_foreach (json_object_get(record, "stored"), k, name) {
+            if (json_is_string(name)) {
+                mu_auto_free char *variable =
+                    mu_xasprintf("%s:%s", path, json_string_value(name));
+                mu_strings_add(out, variable);
+            }
+        }
+    }
+}
+
 void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *out)
 {
     out->folder = mu_xstrdup(cmp_absolute(all->r, all->folder));
+    /* A command that has not read the cluster checks no origins. */
+    if (all->cluster->secret_names != NULL) {
+        collect_imported(all->r, &out->imported);
+    }
     CMP_EACH(file, all->r->read_files)
     {
         mu_strings_add(&out->read_files, file->key);
@@ -263,6 +284,7 @@ void cmp_provenance_release(struct cmp_provenance *p)
     }
     MU_VEC_RELEASE(&p->services);
     mu_strings_release(&p->read_files);
+    mu_strings_release(&p->imported);
     free(p->folder);
     free(p->override_file);
 }

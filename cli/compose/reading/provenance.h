@@ -62,6 +62,7 @@ struct cmp_provenance { /* zeroed: no Compose project */
     char *folder;
     char *override_file;          /* see struct cmp_project */
     struct mu_strings read_files; /* also by `include`, `extends` and `env_file` */
+    struct mu_strings imported;   /* PATH:NAME of each imported variable */
     MU_VEC(struct cmp_service_sources) services; /* the selected ones */
 };
 

@@ -145,6 +145,9 @@ void cmp_stored_warn(const struct cmp_apps *all)
         cmp_warn(all->r, NULL, "The shell or .env overrides the stored value of %s.",
                  mu_buf_str(&names));
     }
+    if (all->cluster->secret_names != NULL) {
+        cmp_import_warn_unnamed(all->r);
+    }
 }
 
 /* ---- registry credentials ---- */

@@ -78,6 +78,13 @@ static void only_a_missing_source_is_a_gap(void **state)
         {{.variables = ONE("e:A")}, {.env_files = ONE("e")}, true},
         {{.variables = ONE("e:A")}, {.env_files = ONE("f")}, false},
         {{.variables = ONE("e:A")},
+         {.env_files = ONE("f"), .imported = ONE("e:A")},
+         true},
+        {{.variables = ONE("e:A")}, {.imported = ONE("f:A")}, false},
+        {{.variables = ONE("e:A")},
+         {.environment = ONE("A"), .imported = ONE("e:A")},
+         false},
+        {{.variables = ONE("e:A")},
          {.env_files = ONE("e"), .environment = ONE("A")},
          false},
     };
@@ -89,6 +96,7 @@ static void only_a_missing_source_is_a_gap(void **state)
         }
         mu_strings_release(&gaps.files);
         mu_strings_release(&gaps.variables);
+        mu_strings_release(&gaps.imports);
     }
 }
 
