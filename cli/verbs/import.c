@@ -7,6 +7,7 @@
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/commands/secrets.h"
+#include "cli/compose/choice.h"
 #include "cli/compose/reading/imports.h"
 #include "cli/compose/reading/provenance.h"
 #include "cli/compose/stack.h"
@@ -130,6 +131,7 @@ struct importing {
     const char *path;
     const char *import_path;  /* NULL: a pipe, which no `env_file` can name again */
     bool has_project, is_raw; /* the Compose file is read; it says `format: raw` */
+    bool is_bridged;          /* `up` would choose the bridge form */
     bool is_scoped; /* the file is an `env_file`, and does not feed the interpolation */
     json_t *env_files; /* the keys are the import paths of all `env_file`s */
     json_t *needed;    /* see `client_variables` of struct cmp_wishes */
@@ -439,7 +441,7 @@ static int record_import(struct importing *m, const json_t *before)
         scope_new_variables(m, before, record);
     }
     status = store_record(v, verb_stored_name(v, PLUG_IMPORTED_FILES, key), record);
-    if (status == CLI_DONE) {
+    if (status == CLI_DONE && !m->is_bridged) {
         cli_say(v->s,
                 "Remove the stored variables from %s, because its values win.%s Keep a "
                 "copy, because no command prints them.",
@@ -452,12 +454,34 @@ static int record_import(struct importing *m, const json_t *before)
     return status;
 }
 
+/* The import goes on, because it may prepare the move into the private network. */
+static void check_network_form(struct importing *m)
+{
+    struct verb *v = m->v;
+    struct cmp_choice choice = {.s = v->s, .status = CLI_DONE};
+    bool is_private =
+        cmp_choose_form(&choice, &(struct cmp_apps){.r = m->r, .group = v->group});
+    m->is_bridged = !is_private && choice.status == CLI_DONE;
+    if (m->is_bridged) {
+        cli_hint(v->s,
+                 "Warning: Stored variables need the private network. %s is outside it, "
+                 "because %s",
+                 v->group + 1, choice.reason);
+        cli_hint(v->s, "Keep the variables in their file until you have run 'muster "
+                       "compose up --network=private'.");
+    }
+    free(choice.reason);
+}
+
 static int store_import(struct importing *m)
 {
     json_auto_t *secrets = NULL;
     int status = verb_stored_list(m->v, &secrets);
     status = status != CLI_DONE ? status : check_other_files(m, secrets);
     status = status != CLI_DONE ? status : verb_store_variables(m->v, m->chosen);
+    if (status == CLI_DONE) {
+        check_network_form(m);
+    }
     if (status == CLI_DONE && !m->is_scoped) {
         status = widen_variables(m, secrets);
     }

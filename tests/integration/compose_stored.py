@@ -204,6 +204,16 @@ def an_env_file_does_not_feed_the_interpolation():
     check("[y/N]" in laptop("up", "--wait", OWN="shell", typed="n\n", status=1), "a line of the file does override it")
 
 
+def an_import_warns_of_the_bridge_form():
+    laptop = Checkout("bridged", "shop/bridged", {"db": service(env_file="db.env", scale=0)})
+    (laptop.dir / "db.env").write_text(f"PW={MARK}\n")
+    check("--network=private" not in laptop("variables", "import", "db.env"), "a new project would be private")
+    with_rights = {"MUSTER_URL": f"http://ops:ops-secret@127.0.0.1:{C.api}"}
+    laptop("up", "-d", "--network=bridge", **with_rights)
+    said = laptop("variables", "import", "db.env")
+    check("--network=private" in said and "Remove" not in said, "the user is told to keep the lines", said)
+
+
 def a_laptop_changes_production_only_on_purpose():
     ci = Checkout("accident", "shop/accident", {"web": service(environment={"A": "${V}"}, secrets=["key"])}, secrets={"key": {"file": "key"}})
     (ci.dir / "key").write_text("production")
@@ -406,7 +416,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
-                             an_env_file_does_not_feed_the_interpolation,
+                             an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,
