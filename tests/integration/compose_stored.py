@@ -120,6 +120,10 @@ def mistakes_are_refused():
         body = {"definitions": [{"id": "/blog", "apps": []}], "secrets": {"blog/copy": {"parts": parts}}}
         response = cluster.request(C.api, "POST", "/muster/releases?dryRun=true", body, headers=bearer(TOKENS["stranger"]))
         check(response[0] == status, f"the parts {parts[:1]} get {status}", response)
+    parts = ['{"stored": [], "path": "', {"secret": "shop/mistakes/_variables/V"}, '"}']
+    body = {"definitions": [{"id": "/shop/mistakes", "apps": []}], "secrets": {"shop/mistakes/_env_files/0": {"parts": parts}}}
+    response = cluster.request(C.api, "POST", "/muster/releases", body, headers=bearer(TOKENS["deployer"]))
+    check(response[0] == 400, "a record, which the list of secrets shows, has no parts", response, C.get("/muster/secrets"))
 
 
 def imported_variables_take_the_place_of_their_file():

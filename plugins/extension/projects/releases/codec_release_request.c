@@ -2,6 +2,7 @@
 #include "releases/codec_release_request.h"
 
 #include "apps/applying/guards.h"
+#include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "base/base64.h"
 #include "definitions/app_id.h"
@@ -133,6 +134,14 @@ read_release_secrets(json_t *secrets, struct rel_request *out, struct mu_error *
             return mu_fail(err, MU_E_INVALID,
                            "The secret '%.100s' must be a string, or {\"base64\": "
                            "STRING}, or {\"parts\": LIST}.",
+                           key);
+        }
+        /* The list of secrets shows such a record, and would show the joined values. */
+        if (secret.parts != NULL &&
+            plug_project_secret_parse(key).kind == PLUG_SECRET_ENV_FILE) {
+            return mu_fail(err, MU_E_INVALID,
+                           "The secret '%.100s' is the record of an imported file, so it "
+                           "cannot have 'parts'.",
                            key);
         }
         json_array_append_new(names, json_string(key));
