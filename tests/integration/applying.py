@@ -129,6 +129,22 @@ def prune_deletes_only_in_named_groups_and_no_volumes(c):
     check(sorted(versions(c, "/p")) == ["/p/db", "/p/web", "/px"], "the volume and other groups stay", versions(c, "/p"))
 
 
+def prune_retires_no_app_that_only_has_the_label(c):
+    r = Repository(c, "labelled")
+    container = {"type": "DOCKER", "docker": {"image": "a"}, "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}
+    handmade = {"instances": 0, "labels": {"MUSTER_PORT_VARIABLES": "false"}, "container": container}
+    translated = {**handmade, "resourceLimits": {"cpus": "unlimited"}}
+    c.accepted("PUT", "/v2/apps", [{"id": "/l/new", **handmade}, {"id": "/l/old", **translated}, {"id": "/l/service", **translated}])
+    c.wait_quiet()
+    c.accepted("PUT", "/v2/apps/l/old?partialUpdate=false", handmade)  # It keeps the guards of a service, like an app that 0.5.0 has stored.
+    c.wait_quiet()
+    before = versions(c, "/l/")
+    r.write("l.json", json.dumps({"id": "/l", "apps": []}))
+    r.run("apply -f l.json --prune", 0)
+    changed = [name for name, version in before.items() if versions(c, "/l/")[name] != version]
+    check(changed == ["/l/service"], "only the translated app is retired", changed)
+
+
 def a_prune_that_is_cancelled_has_failed(c):
     r = Repository(c, "undone")
     c.accepted("POST", "/v2/apps", {"id": "/u/a", "cmd": "trap '' TERM; touch deaf; exec sleep 1000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 600})
@@ -430,7 +446,7 @@ def files_are_applied():
     with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="", agent_flags=["--launcher=posix"]) as c:  # so it starts no images
         print("ab" * 32, file=key, flush=True)
         for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
-                     a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
+                     prune_retires_no_app_that_only_has_the_label, a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
                      the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change,
                      a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed, jobs_are_applied_like_apps,
                      a_job_is_pruned_after_its_app_has_changed, checks_lose_a_delay_that_nobody_has_written):

@@ -236,6 +236,11 @@ def a_laptop_changes_production_only_on_purpose():
     check(name in ci("up", "--wait"), "without a terminal, there is a warning")
     (ci.dir / name).write_text(text.replace("1", "2"))
     ci("up", "--wait", typed="")
+    ci.file["services"]["tool"] = service(depends_on=["web"], profiles=["tools"])
+    ci("stop")
+    (ci.dir / ".env").write_text("V=development")
+    check("[y/N]" in ci("run", "--rm", "tool", "true", typed="n\n", status=1), "a run asks before it changes a dependency")
+    check("[y/N]" not in ci("run", "--rm", "--yes", "tool", "true", typed=""), "--yes skips the question")
 
 
 def jobs_follow_the_release_and_errors_quote_no_value():
