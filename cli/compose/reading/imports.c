@@ -1,10 +1,10 @@
 /* See imports.h. */
 #include "cli/compose/reading/imports.h"
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cli/apply/origin_rules.h"
-#include "cli/compose/reading/references.h"
 #include "cli/fields.h"
 #include "kit/texts.h"
 
@@ -93,7 +93,8 @@ bool cmp_import_is_overridden(struct cmp_run *r, const char *name)
 {
     bool has_line = cmp_member(r->overridden_imports, name) != NULL;
     return (has_line || cmp_member(r->local_variables, name) != NULL) &&
-           cmp_reference_to(r, name) != NULL &&
+           r->stored != NULL &&
+           r->stored->get(r->stored->arg, PLUG_STORED_VARIABLES, name) != NULL &&
            (has_line || cmp_import_scope(r, name) == NULL);
 }
 
@@ -137,33 +138,4 @@ void cmp_import_warn_unnamed(struct cmp_run *r)
                 joined, path);
         }
     }
-}
-
-static void put_imported_list(struct cmp_run *r,
-                              const json_t *names,
-                              bool is_stored,
-                              const char *path,
-                              struct cmp_node *map)
-{
-    const struct cmp_node file = {.place = {path, 1, 1}, .folder = ""};
-    for (size_t i = 0; i < json_array_size(names) && !cmp_is_full(r); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        const char *text = is_stored && name != NULL ? cmp_reference_to(r, name) : "";
-        /* A removed variable is missing, as after the removal of its line. */
-        if (name == NULL || text == NULL) {
-            continue;
-        }
-        struct cmp_node *pair = cmp_new(r, CLI_NODE_SCALAR, &file);
-        pair->text = text;
-        cmp_put(map, mu_arena_strdup(&r->arena, name), pair);
-    }
-}
-
-void cmp_import_put(struct cmp_run *r,
-                    const json_t *record,
-                    const char *path,
-                    struct cmp_node *map)
-{
-    put_imported_list(r, json_object_get(record, "stored"), true, path, map);
-    put_imported_list(r, json_object_get(record, "empty"), false, path, map);
 }

@@ -27,11 +27,5 @@ const char *cmp_import_scope(struct cmp_run *r, const char *name);
 bool cmp_import_is_overridden(struct cmp_run *r, const char *name);
 /* Warn of scoped variables whose file the project does not name. */
 void cmp_import_warn_unnamed(struct cmp_run *r);
-/* Put the stored and the empty variables of the record into the map, as if the file at
- * `path` had them. */
-void cmp_import_put(struct cmp_run *r,
-                    const json_t *record,
-                    const char *path,
-                    struct cmp_node *map);
 
 #endif

@@ -589,6 +589,27 @@ static bool has_profile(const struct cmp_node *services, const char *name)
     return strcmp(name, "*") == 0;
 }
 
+/* Put these variables into the map, as if the file at `path` had them. */
+static void put_imported_list(struct cmp_run *r,
+                              const json_t *names,
+                              bool is_stored,
+                              const char *path,
+                              struct cmp_node *map)
+{
+    const struct cmp_node file = {.place = {path, 1, 1}, .folder = ""};
+    for (size_t i = 0; i < json_array_size(names) && !cmp_is_full(r); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *text = is_stored && name != NULL ? cmp_reference_to(r, name) : "";
+        /* A removed variable is missing, as after the removal of its line. */
+        if (name == NULL || text == NULL) {
+            continue;
+        }
+        struct cmp_node *pair = cmp_new(r, CLI_NODE_SCALAR, &file);
+        pair->text = text;
+        cmp_put(map, mu_arena_strdup(&r->arena, name), pair);
+    }
+}
+
 /* A variable that the import has left in the file may come from the shell instead, but
  * only if the Compose file has taken it from there. A name such as USER must not. */
 static void take_unimported(struct file_set *f,
@@ -646,7 +667,8 @@ static void read_imported_file(struct file_set *f,
 {
     struct cmp_run *r = f->r;
     struct plug_reference ref;
-    cmp_import_put(r, record, path, scope->map);
+    put_imported_list(r, json_object_get(record, "stored"), true, path, scope->map);
+    put_imported_list(r, json_object_get(record, "empty"), false, path, scope->map);
     if (is_a_file(r, path)) {
         cmp_env_file_read(r, scope, file, path, cmp_is(file, "format", "raw"));
     } else {
