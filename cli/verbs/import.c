@@ -11,7 +11,6 @@
 #include "cli/compose/reading/imports.h"
 #include "cli/compose/reading/provenance.h"
 #include "cli/compose/stack.h"
-#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/user_files.h"
@@ -281,15 +280,9 @@ static bool choose_imported(struct importing *m, const char *const *names, size_
 
 static int check_same_value(struct importing *m, const char *name, const char *other)
 {
-    struct cli_reply r;
-    const struct cmp_node *value = cmp_member(m->chosen, name);
-    mu_auto_free char *path =
-        mu_xasprintf("/muster/secrets/%s?roll=false&dryRun=true",
-                     verb_stored_name(m->v, PLUG_STORED_VARIABLES, name));
-    int status = cli_put_bytes(m->v->s, path, value->text, strlen(value->text), &r);
-    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
-        status = cli_reply_explain(m->v->s, &r);
-    } else if (status == CLI_DONE && json_is_true(json_object_get(r.json, "changed"))) {
+    bool differs = false;
+    int status = verb_compare_variable(m->v, cmp_member(m->chosen, name), &differs);
+    if (differs) {
         cli_error(m->v->s,
                   "Nothing is stored, because %s has another value in %s, and a project "
                   "stores one value for each name.",
@@ -300,7 +293,6 @@ static int check_same_value(struct importing *m, const char *name, const char *o
                  name);
         status = CLI_CONFLICT;
     }
-    cli_reply_release(&r);
     return status;
 }
 
@@ -325,6 +317,38 @@ static int check_other_files(struct importing *m, const json_t *secrets)
         }
     }
     return status;
+}
+
+/* A laptop's file may have the names of production, with other values. */
+static int confirm_replacements(struct importing *m, const json_t *secrets)
+{
+    struct verb *v = m->v;
+    bool replaces = false;
+    CMP_EACH(value, m->chosen)
+    {
+        const json_t *row =
+            verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
+        mu_auto_free char *users = cli_secret_users(secrets, row);
+        bool differs = false;
+        int status =
+            users[0] != '\0' ? verb_compare_variable(v, value, &differs) : CLI_DONE;
+        if (status != CLI_DONE) {
+            return status;
+        }
+        if (differs) {
+            cli_hint(v->s,
+                     "Warning: The import replaces the stored value of %s, which is used "
+                     "by %s.",
+                     value->key, users);
+            replaces = true;
+        }
+    }
+    if (replaces && !verb_has(v, CLI_YES) && isatty(STDIN_FILENO) == 1 &&
+        !cli_confirm(v->s, "Import anyway?")) {
+        cli_error(v->s, "Nothing is stored.");
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
 }
 
 /* The names of earlier imports stay, because the user has removed their lines. */
@@ -478,7 +502,8 @@ static int store_import(struct importing *m)
     json_auto_t *secrets = NULL;
     int status = verb_stored_list(m->v, &secrets);
     status = status != CLI_DONE ? status : check_other_files(m, secrets);
-    status = status != CLI_DONE ? status : verb_store_variables(m->v, m->chosen);
+    status = status != CLI_DONE ? status : confirm_replacements(m, secrets);
+    status = status != CLI_DONE ? status : verb_store_variables(m->v, secrets, m->chosen);
     if (status == CLI_DONE) {
         check_network_form(m);
     }

@@ -33,7 +33,7 @@ static int set_variable(struct verb *v, const char *name, const char *path)
     cmp_put_text(&v->texts, values, name, mu_buf_str(&value));
     json_auto_t *secrets = NULL;
     status = verb_stored_list(v, &secrets);
-    status = status != CLI_DONE ? status : verb_store_variables(v, values);
+    status = status != CLI_DONE ? status : verb_store_variables(v, secrets, values);
     if (status == CLI_DONE) {
         verb_import_note_reach(v, secrets, name);
     }

@@ -106,7 +106,25 @@ bool verb_check_variable_value(struct verb *v,
     return false;
 }
 
-int verb_store_variables(struct verb *v, const struct cmp_node *values)
+int verb_compare_variable(struct verb *v, const struct cmp_node *value, bool *out_differs)
+{
+    struct cli_reply r;
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/secrets/%s?roll=false&dryRun=true",
+                     verb_stored_name(v, PLUG_STORED_VARIABLES, value->key));
+    int status = cli_put_bytes(v->s, path, value->text, strlen(value->text), &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        status = cli_reply_explain(v->s, &r);
+    } else if (status == CLI_DONE) {
+        *out_differs = json_is_true(json_object_get(r.json, "changed"));
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+int verb_store_variables(struct verb *v,
+                         const json_t *secrets,
+                         const struct cmp_node *values)
 {
     bool has_news = false;
     CMP_EACH(value, values)
@@ -118,7 +136,10 @@ int verb_store_variables(struct verb *v, const struct cmp_node *values)
         if (status != CLI_DONE) {
             return status;
         }
-        cli_say(v->s, "%s: %s", value->key, has_changed ? "stored" : "unchanged");
+        const json_t *row =
+            verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
+        const char *change = row != NULL ? "replaced" : "stored";
+        cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
         has_news = has_news || has_changed;
     }
     if (has_news) {

@@ -24,7 +24,13 @@ bool verb_check_variable_value(struct verb *v,
                                const char *name,
                                const char *value,
                                size_t len);
+/* Ask the leader whether this entry of a map differs from the stored variable. */
+int verb_compare_variable(struct verb *v,
+                          const struct cmp_node *value,
+                          bool *out_differs);
 /* `values` is a map of checked variables. */
-int verb_store_variables(struct verb *v, const struct cmp_node *values);
+int verb_store_variables(struct verb *v,
+                         const json_t *secrets,
+                         const struct cmp_node *values);
 
 #endif
