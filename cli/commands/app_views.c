@@ -189,7 +189,7 @@ static void add_app(struct cli_table *t, const json_t *row)
     }
 }
 
-int cli_app_list(struct cli_session *s)
+static int list_apps(struct cli_session *s, bool hides_volume_owners)
 {
     static const struct cli_column columns[] = {
         {.title = "APP"},
@@ -212,6 +212,11 @@ int cli_app_list(struct cli_session *s)
         cli_print_json(s, json_pack("{s:o}", "apps", rows));
         return CLI_DONE;
     }
+    for (size_t i = json_array_size(rows); hides_volume_owners && i-- > 0;) {
+        if (!cli_row_is_service(json_array_get(rows, i))) {
+            (void)json_array_remove(rows, i);
+        }
+    }
     if (json_array_size(rows) == 0) {
         if (group == NULL) {
             cli_say(s, "There are no apps. Start one with 'muster run'.");
@@ -230,6 +235,16 @@ int cli_app_list(struct cli_session *s)
     }
     json_decref(rows);
     return CLI_DONE;
+}
+
+int cli_app_list(struct cli_session *s)
+{
+    return list_apps(s, false);
+}
+
+int cli_app_list_services(struct cli_session *s)
+{
+    return list_apps(s, true);
 }
 
 /* ---- one app ---- */

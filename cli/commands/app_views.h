@@ -10,6 +10,8 @@
 struct cli_session;
 
 int cli_app_list(struct cli_session *s);
+/* The same without the apps that only own volumes. */
+int cli_app_list_services(struct cli_session *s);
 int cli_app_show(struct cli_session *s);
 int cli_app_why(struct cli_session *s);
 int cli_app_versions(struct cli_session *s);

@@ -292,7 +292,8 @@ static int show_project(struct cli_session *s, const char *id, json_t *project)
         cli_print_json(s, json_incref(project));
         return CLI_DONE;
     }
-    cli_say(s, "%-10s %s", "Project", id);
+    bool is_parent = has_project_flag(project, "previewParent");
+    cli_say(s, "%-10s %s", is_parent ? "Group" : "Project", id);
     /* The table below says whether the services really run. */
     cli_say(s, "%-10s %s", "State",
             cli_is(project, "state", "running") ? "started" : cli_text(project, "state"));
@@ -322,7 +323,9 @@ static int show_project(struct cli_session *s, const char *id, json_t *project)
     say_project_parts(s, project);
     say_project_notes(s, project);
     cli_say(s, "%s", "");
-    return cli_app_list(s);
+    /* In other projects, the user has defined the holders. */
+    return is_parent || has_project_flag(project, "compose") ? cli_app_list_services(s)
+                                                             : cli_app_list(s);
 }
 
 int cli_project_why(struct cli_session *s, const char *id, json_t *project)

@@ -77,6 +77,7 @@ def the_preview_is_isolated(team):
     check('"enabled": false' in team.muster("job show pr.12.report --json"), "its schedule is off")
     check([line.split()[0] for line in team.muster("compose ls -a").splitlines()[1:]] == ["pr/12"], "the group around it is no project")
     check(json.loads(team.muster("app show pr --json")).get("release") is None, "that group has no releases")
+    check(team.muster("app show pr").startswith("Group"), "that group is not shown as a project")
     check(" UTC" in team.muster("compose ls") and "Expires" in team.muster("app show pr/12"), "the CLI shows the expiry")
 
 
