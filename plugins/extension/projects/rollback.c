@@ -615,8 +615,9 @@ int prj_plan_rollback(const struct prj *p,
     const struct prj_release *r = prj_book_numbered(&j->book, target);
     if (target == 0) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "%.60s has no earlier release that ran well. 'muster compose -p "
-                       "%.60s releases' lists them.",
+                       "%.60s has no earlier release that ran well and differs in more "
+                       "than a domain's password, which a rollback keeps. See 'muster "
+                       "compose -p %.60s releases'.",
                        j->id, j->id + 1);
     }
     if (r == NULL) {
