@@ -70,7 +70,7 @@ def an_app_brings_the_credentials_of_its_image():
         check("unauthorized" in text.lower() and "(credentials of .docker/config.json)" in text, "the failure names the source of the refused credentials", text)
         post(c, "helper", private, helper)
         text = failure_of(c, "helper")
-        check("docker-credential-desktop" in text, "the failure names the credential helper that would be needed", text)
+        check("credential helper" in text and "desktop" not in text, "the failure names the cause, and quotes nothing of the secret", text)
 
         post(c, "good", private, good)
         c.wait_running("good", 1, 60)

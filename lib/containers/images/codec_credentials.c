@@ -325,14 +325,13 @@ decode(json_t *root, const char *registry, struct plug_login *out, struct mu_err
     if (rc != MU_E_NOT_FOUND) {
         return rc;
     }
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-    const char *helper = helper_of(root, registry);
-    if (*helper != '\0') {
+    /* The error quotes nothing of the file, because a release can join any stored value
+     * into it. */
+    if (*helper_of(root, registry) != '\0') {
         return mu_fail(err, MU_E_UNSUPPORTED,
-                       "it leaves registry '%s' to the program 'docker-credential-%.*s', "
+                       "it leaves registry '%s' to a credential helper, "
                        "which is not run here: give 'auth' for this registry in 'auths'",
-                       registry, (int)strspn(helper, plain), helper);
+                       registry);
     }
     return mu_fail(err, MU_E_NOT_FOUND, "it has no credentials for registry '%s'",
                    registry);

@@ -172,11 +172,9 @@ static void the_error_for_an_unusable_file_has_the_reason_but_no_secret(void **s
          "error: the credentials for registry 'r:1' are not in UTF-8"},
         {"{\"r:1\":[]}", "r:1/a", "error: it has no credentials for registry 'r:1'"},
         {"{\"auths\":{\"r:1\":{}},\"credsStore\":\"desktop\"}", "r:1/a",
-         "error: it leaves registry 'r:1' to the program "
-         "'docker-credential-desktop'" NOT_RUN},
+         "error: it leaves registry 'r:1' to a credential helper" NOT_RUN},
         {"{\"credHelpers\":{\"r:1\":\"ecr-login\"}}", "r:1/a",
-         "error: it leaves registry 'r:1' to the program "
-         "'docker-credential-ecr-login'" NOT_RUN},
+         "error: it leaves registry 'r:1' to a credential helper" NOT_RUN},
         {"{\"credHelpers\":{\"r:1\":\"ecr-login\"}}", "r:2/a",
          "error: it has no credentials for registry 'r:2'"},
         /* credentials in the file itself, so no helper program is needed */
