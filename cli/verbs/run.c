@@ -16,6 +16,7 @@
 #include "cli/jobs/requests.h"
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
+#include "cli/projects/requests.h"
 #include "cli/verbs/images.h"
 #include "cli/verbs/run_secrets.h"
 
@@ -177,6 +178,31 @@ static int find_untouched(struct verb *v, json_t **out)
     return status;
 }
 
+/* A deploy would give these services the local files and settings. */
+static int start_stopped_dependencies(struct verb *v)
+{
+    json_auto_t *project = NULL;
+    int status = v->wishes.skips_needs ? CLI_DONE
+                                       : cli_project_get(v->s, v->group, false, &project);
+    size_t i;
+    const json_t *row;
+    struct mu_strings stopped = {0};
+    json_auto_t *needed = verb_chosen_services(v, true);
+    json_array_foreach (json_object_get(project, "apps"), i, row) {
+        const char *id = cli_text(row, "id"), *name = verb_service_name(v, id);
+        if (json_is_true(json_object_get(row, "stopped")) &&
+            json_object_get(needed, name) != NULL &&
+            strcmp(name, v->wishes.services[0]) != 0) {
+            mu_strings_add(&stopped, id);
+        }
+    }
+    if (status == CLI_DONE && stopped.count > 0) {
+        status = cli_project_act(v->s, v->group, "start", &stopped);
+    }
+    mu_strings_release(&stopped);
+    return status;
+}
+
 static int run_awaited_jobs(struct verb *v, const json_t *awaited)
 {
     int status = CLI_DONE;
@@ -285,7 +311,8 @@ int verb_run(struct verb *v)
     }
     struct cli_applied applied = {0};
     json_auto_t *untouched = NULL;
-    int status = find_untouched(v, &untouched);
+    int status = start_stopped_dependencies(v);
+    status = status != CLI_DONE ? status : find_untouched(v, &untouched);
     v->wishes.untouched = untouched;
     v->wishes.one_off = copy;
     v->wishes.edit = add_one_off;

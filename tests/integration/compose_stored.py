@@ -244,8 +244,12 @@ def a_laptop_changes_production_only_on_purpose():
     (ci.dir / name).write_text(text.replace("1", "2"))
     ci("up", "--wait", typed="")
     ci.file["services"]["tool"] = service(depends_on=["web"], profiles=["tools"])
-    ci("stop")
     (ci.dir / ".env").write_text("V=development")
+    for verb in "stop", *cluster.if_long("down"):
+        ci(verb)
+        ci("run", "--rm", "tool", "true")
+        check(inside("shop/accident/web", "echo $A") == f"{MARK}\n", f"after `{verb}`, a run starts a dependency as it was deployed")
+    ci.muster("app", "scale", "shop/accident/web", "0")
     check("[y/N]" in ci("run", "--rm", "tool", "true", typed="n\n", status=1), "a run asks before it changes a dependency")
     check("[y/N]" not in ci("run", "--rm", "--yes", "tool", "true", typed=""), "--yes skips the question")
 
