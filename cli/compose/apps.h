@@ -62,7 +62,7 @@ struct cmp_apps {
     size_t count;
     bool is_private; /* the project's form */
     bool reads_secrets;
-    bool renames_volumes, keeps_mount_data, is_brief;
+    bool renames_volumes, keeps_mount_data, prunes, is_brief;
     const char *folder;                /* the project's */
     const struct cmp_node *inactive;   /* see struct cmp_project */
     const struct cmp_cluster *cluster; /* that of `out` */

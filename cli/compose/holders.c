@@ -14,6 +14,7 @@
 #include "cli/described.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
+#include "containers/images/repository.h"
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): `store` is being declared */
 #define EACH_STORE(store, all)                                                           \
@@ -60,8 +61,7 @@ static bool is_inactive(const struct cmp_apps *all, const char *id)
     return false;
 }
 
-/* Whether the app's service has left the file. */
-static bool is_retired(const struct cmp_apps *all, const char *id)
+bool cmp_has_left_file(const struct cmp_apps *all, const char *id)
 {
     const json_t *app = stored_app(all, id);
     return app != NULL && !is_holder(app) && service_with_id(all, id) == NULL &&
@@ -402,7 +402,7 @@ static void write_users(struct cmp_apps *all, const struct cmp_store *store)
                          json_pack("{ssssss}", "containerPath", store->name, "app",
                                    store->owner, "volume", store->name));
             /* A renamed database must stop before its successor opens the files. */
-            if (!a->is_job && is_retired(all, store->owner) &&
+            if (!a->is_job && cmp_has_left_file(all, store->owner) &&
                 cli_find(json_object_get(a->json, "borrows"), "app", store->owner) ==
                     cli_find(json_object_get(a->json, "borrows"), "volume",
                              store->name)) {
@@ -422,12 +422,6 @@ static const char *first_id_of(const json_t *app)
     return first[0] != '\0' ? first : cli_text(app, "id");
 }
 
-static size_t untagged_length(const char *image)
-{
-    const char *slash = strrchr(image, '/'), *name = slash != NULL ? slash : image;
-    return (size_t)(name - image) + strcspn(name, ":@");
-}
-
 /* How much the stored app resembles `a` as a user of the store. 0: not at all. */
 static int rank_former_user(const json_t *app,
                             const struct cmp_app *a,
@@ -440,8 +434,7 @@ static int rank_former_user(const json_t *app,
     const json_t *container = json_object_get(app, "container");
     const char *image = cmp_text(a->service, "image", "");
     const char *former = cli_text(json_object_get(container, "docker"), "image");
-    size_t len = untagged_length(image);
-    bool has_image = len == untagged_length(former) && strncmp(image, former, len) == 0;
+    bool has_image = plug_is_same_image_repository(image, former);
     const json_t *mount =
         cli_find(json_object_get(container, "volumes"), "hostPath", store->name);
     bool was_first =
@@ -459,8 +452,9 @@ static const json_t *find_former_user(const struct cmp_apps *all,
     const json_t *app, *best = NULL;
     int best_rank = 0;
     json_array_foreach (all->cluster->apps, i, app) {
-        int rank =
-            is_retired(all, cli_text(app, "id")) ? rank_former_user(app, a, store) : 0;
+        int rank = cmp_has_left_file(all, cli_text(app, "id"))
+                       ? rank_former_user(app, a, store)
+                       : 0;
         if (rank > best_rank) {
             best = app;
             best_rank = rank;
@@ -607,7 +601,7 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     }
     cmp_volume_keys_write(all, NULL, app);
     cmp_project_name_write(all, stored, app);
-    if (!is_retired(all, id)) {
+    if (!cmp_has_left_file(all, id)) {
         cmp_json_set(app, "holdsOnly", json_true());
         return app;
     }
@@ -639,7 +633,7 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
 static json_t *write_lender(struct cmp_apps *all, const char *id)
 {
     json_t *app = begin_lender(all, id), *volume;
-    bool is_old = is_retired(all, id), set[CMP_SERVICES_MAX] = {0};
+    bool is_old = cmp_has_left_file(all, id), set[CMP_SERVICES_MAX] = {0};
     size_t i;
     EACH_STORE(store, all)
     {

@@ -18,5 +18,7 @@ void cmp_holders_plan(struct cmp_apps *all);
 /* Add the holders to the group, and the apps that stay for their volumes. The services
  * must be finished. */
 void cmp_holders_write(struct cmp_apps *all, json_t *group);
+/* Is this a stored app whose service is in no profile of the file? */
+bool cmp_has_left_file(const struct cmp_apps *all, const char *id);
 
 #endif

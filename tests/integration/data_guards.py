@@ -223,6 +223,34 @@ def a_relative_path_keeps_its_data():
         p.shell("db", "test ! -e /data/order")
 
 
+def a_path_is_guarded_when_more_changes():
+    with Project("changed", "deployer") as p:
+        def keeps(service, path, words):
+            p.write({service: {"volumes": [f"{path}:/data"]}})
+            up = "compose -p @ up -d --remove-orphans"
+            p.refuses(words, [(up, None)], flag="--keep-mount-data.*--allow-data-loss")
+            for flag in "--keep-mount-data", "":
+                p.do(f"{up} {flag}")
+                p.shell(service, "test -e /data/order")
+        p.write({"db": {"volumes": ["./data:/data"]}})
+        p.up()
+        p.shell("db", "touch /data/order")
+        p.write({"web": {}})
+        p.do("compose -p @ up -d --remove-orphans")
+        check(not re.search(f"^/{p.name}/db ", p.do("app show @"), re.M), "the removed service is not among the project's apps")
+        keeps("db", "./returned", "the new, empty directory ./returned")
+        keeps("pg", "./renamed", f"the data of ./returned in /{p.name}/db")
+        (p.dir / "documented").mkdir()
+        (p.dir / "documented/README").write_text("data")
+        keeps("pg", "./documented", "the new directory ./documented")
+        p.write({"pg": {"volumes": ["./documented:/data"]}, "second": {"volumes": ["./second:/data"]}})
+        check("the data of" not in p.do("compose -p @ up -d second"), "an unselected service is not taken for a renamed one")
+        p.write({"pg": {"volumes": ["./documented:/data"]}, "third": {"volumes": ["./third:/data"]}})
+        check("without the data of ./second" in p.do("compose -p @ up --dry-run"), "there is a warning if the old service keeps running")
+        p.refuses("the new, empty directory ./third", [("compose -p @ up -d --remove-orphans", None)])
+        p.do("compose -p @ up -d --remove-orphans --allow-data-loss")
+
+
 def the_bridge_form_does_not_drop_a_volume():
     for who in USERS:
         with Project("form", who) as p:
@@ -253,6 +281,7 @@ if __name__ == "__main__":
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
                 cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
+                             a_path_is_guarded_when_more_changes,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings, a_released_client_keeps_its_temporary_volumes))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

@@ -5,10 +5,12 @@
 
 #include "apps/compose/conventions.h"
 #include "cli/compose/description.h"
+#include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/described.h"
 #include "cli/fields.h"
+#include "containers/images/repository.h"
 
 const char *cmp_path_key(struct cmp_run *r, const char *base, const char *path)
 {
@@ -160,6 +162,10 @@ claim_by_key(const struct move_search *s, const json_t *app, const json_t *mount
 static bool has_whole_volume(const json_t *app, const json_t *mount, const char *key)
 {
     const char *volume = cli_text(mount, "volume"), *slash = strrchr(key, '/');
+    /* A removed service keeps a target only for a whole volume. */
+    if (cli_is_volume_owner(app)) {
+        return true;
+    }
     const char *path =
         cli_text(cmp_stored_volume(app, cli_text(mount, "target")), "hostPath");
     if (!cmp_lies_in(path, volume)) {
@@ -194,13 +200,25 @@ static const struct cmp_node *find_replacement(const struct move_search *s,
     return NULL;
 }
 
+/* The leader's guard takes the same services for renamed ones. */
+static bool
+is_renamed_to(const struct cmp_apps *all, const json_t *app, const struct cmp_app *a)
+{
+    const json_t *docker = json_object_get(json_object_get(app, "container"), "docker");
+    const json_t *stored = cli_find(all->cluster->apps, "id", a->id);
+    return !a->is_job && (stored == NULL || cli_is_volume_owner(stored)) &&
+           !cli_is_volume_owner(app) && cmp_has_left_file(all, cli_text(app, "id")) &&
+           plug_is_same_image_repository(cli_text(docker, "image"),
+                                         cmp_text(a->service, "image", ""));
+}
+
 static void
 claim_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
 {
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
-        const struct cmp_node *entry =
-            cli_is(app, "id", a->id) ? find_replacement(s, a, mount) : NULL;
+        bool is_same = cli_is(app, "id", a->id) || is_renamed_to(all, app, a);
+        const struct cmp_node *entry = is_same ? find_replacement(s, a, mount) : NULL;
         const char *key = cmp_text(entry, "path_key", "");
         if (entry == NULL) {
             continue;
@@ -241,6 +259,26 @@ refuse_replacing_run(const struct move_search *s, const json_t *app, const json_
     }
 }
 
+/* The leader stops the deploy only if that also removes the former service. */
+static void
+warn_of_renamed(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    struct cmp_apps *all = s->all;
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        const struct cmp_node *entry = !a->is_left_out && is_renamed_to(all, app, a)
+                                           ? find_replacement(s, a, mount)
+                                           : NULL;
+        if (entry != NULL && cli_mount_kind(mount) == MU_COMPOSE_DATA) {
+            cmp_warn(
+                all->r, entry,
+                "%s starts without the data of %s, which stays with %s. If you have "
+                "renamed that service, 'muster volume copy' can bring the data over.",
+                cmp_text(entry, "path_key", ""), cli_text(mount, "source"),
+                cli_text(app, "id"));
+        }
+    }
+}
+
 void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
 {
     struct cmp_run *r = all->r;
@@ -264,4 +302,7 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
     each_stored_path(&s, claim_moved);
     each_stored_path(&s, claim_by_key);
     each_stored_path(&s, all->keeps_mount_data ? claim_replaced : refuse_replacing_run);
+    if (!all->keeps_mount_data && !all->prunes) {
+        each_stored_path(&s, warn_of_renamed);
+    }
 }

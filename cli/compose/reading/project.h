@@ -52,6 +52,7 @@ struct cmp_request {
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     bool renames_volumes;  /* --rename-volumes */
     bool keeps_mount_data; /* --keep-mount-data */
+    bool prunes;           /* --remove-orphans */
     bool is_brief;         /* see cmp_detail() */
     bool drops_defaults;   /* --drop-kept-defaults */
     /* Decide whether the group is a preview. The function may be NULL. */

@@ -120,6 +120,41 @@ static void inherit_sharing(const struct mu_compose_mount *before,
     }
 }
 
+const char *plug_compose_last_target(const struct mu_app *app, const char *volume)
+{
+    if (app == NULL) {
+        return NULL;
+    }
+    const struct mu_compose *c = plug_is_volume_owner(app) ? app->compose : NULL;
+    for (size_t i = 0; c != NULL && i < c->mount_count; i++) {
+        const struct mu_compose_mount *e = &c->mounts[i];
+        if (e->volume != NULL && strcmp(e->volume, volume) == 0 && e->target[0] == '/') {
+            return e->target;
+        }
+    }
+    for (size_t i = 0; i < app->volumes.count; i++) {
+        const struct mu_volume *v = &app->volumes.v[i];
+        mu_auto_free char *whole = mu_xasprintf("%s/.", volume);
+        if (!v->read_only && v->host_path != NULL && strcmp(v->host_path, whole) == 0) {
+            return v->container_path;
+        }
+    }
+    return NULL;
+}
+
+/* A removed service may return with another path at the same target. */
+static void keep_last_target(const struct derivation *d, struct mu_compose_mount *e)
+{
+    if (!d->out->only_owns_volumes || e->volume == NULL ||
+        !plug_compose_is_relative(e->kind)) {
+        return;
+    }
+    const char *target = plug_compose_last_target(d->earlier, e->volume);
+    if (target != NULL) {
+        mu_text_set(&e->target, target);
+    }
+}
+
 static void derive_mount(const struct derivation *d, const struct plug_mount *m)
 {
     const struct mu_compose_mount *stated = plug_compose_entry(d->app->compose, m);
@@ -148,6 +183,7 @@ static void derive_mount(const struct derivation *d, const struct plug_mount *m)
         inherit_sharing(plug_compose_entry(d->earlier->compose, m),
                         d->app->compose != NULL, e);
     }
+    keep_last_target(d, e);
 }
 
 /* Only a description knows that a path has taken over the volume of another one. The path

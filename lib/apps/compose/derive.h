@@ -32,6 +32,10 @@ bool plug_compose_is_news(const struct mu_app *app, const struct mu_app *stored)
 struct mu_compose_mount *plug_compose_entry(const struct mu_compose *c,
                                             const struct plug_mount *m);
 
+/* The container path at which the service writes to the whole volume of a relative path,
+ * or did so before it was removed. NULL: there is none. `app` may be NULL. */
+const char *plug_compose_last_target(const struct mu_app *app, const char *volume);
+
 /* `e` may be NULL. */
 bool plug_compose_has_writer(const struct mu_compose_mount *e, const char *name);
 void plug_compose_add_writer(struct mu_compose_mount *e, const char *name);

@@ -3,12 +3,15 @@
 
 #include <string.h>
 
+#include "apps/compose/derive.h"
 #include "apps/compose/volumes.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
+#include "containers/images/repository.h"
 #include "domain/app/app.h"
 #include "machine/deployments/changes.h"
+#include "machine/guards/writing.h"
 #include "machine/homes/fit.h"
 #include "machine/homes/homes.h"
 #include "machine/states.h"
@@ -97,23 +100,30 @@ static bool has_volume(const struct scheduler *s, const struct plug_mount *m)
     return false;
 }
 
-/* The mount of `next` that would hide the data of a relative path behind a new, empty
- * directory, or NULL. */
-static const struct plug_mount *find_empty_replacement(const struct scheduler *s,
-                                                       const struct scheduler_change *c,
-                                                       const struct plug_mount *m,
-                                                       const struct plug_mounts *next)
+/* The mount of `next` that would hide the data of a relative path of `former` behind a
+ * new directory, or NULL. */
+static const struct plug_mount *find_replacement(const struct scheduler *s,
+                                                 const struct scheduler_change *c,
+                                                 const struct mu_app *former,
+                                                 const struct plug_mount *m,
+                                                 const struct plug_mounts *next)
 {
-    if (!plug_compose_is_relative(plug_volume_meaning(c->from, m->source).kind) ||
-        !has_volume(s, m)) {
+    uint32_t old_kind = plug_volume_meaning(former, m->source).kind;
+    if (!plug_compose_is_relative(old_kind) || !has_volume(s, m)) {
         return NULL;
     }
     for (size_t i = 0; i < next->count; i++) {
         const struct plug_mount *other = &next->v[i];
-        if (other->kind == PLUG_MOUNT_DATA &&
-            plug_is_same_path(other->target, m->target) &&
-            plug_volume_meaning(c->to, other->source).kind == MU_COMPOSE_DATA &&
-            !has_volume(s, other)) {
+        if (other->kind != PLUG_MOUNT_DATA ||
+            !plug_is_same_path(other->target, m->target) || has_volume(s, other)) {
+            continue;
+        }
+        /* The project's files may replace the project's files, as when a directory with
+         * configuration is renamed. They cannot replace what only services have written.
+         */
+        uint32_t kind = plug_volume_meaning(c->to, other->source).kind;
+        if (kind == MU_COMPOSE_DATA ||
+            (kind == MU_COMPOSE_BOTH && old_kind == MU_COMPOSE_DATA)) {
             return other;
         }
     }
@@ -122,15 +132,19 @@ static const struct plug_mount *find_empty_replacement(const struct scheduler *s
 
 static void add_replaced_folder(struct proposal *p,
                                 const struct scheduler_change *c,
+                                const struct mu_app *former,
                                 const struct plug_mount *old,
-                                const struct plug_mount *empty)
+                                const struct plug_mount *fresh)
 {
-    const char *before = plug_volume_path(c->from, old->source);
-    const char *after = plug_volume_path(c->to, empty->source);
+    const char *before = plug_volume_path(former, old->source);
+    const char *after = plug_volume_path(c->to, fresh->source);
+    bool is_empty = plug_volume_meaning(c->to, fresh->source).kind == MU_COMPOSE_DATA;
+    bool is_renamed = strcmp(former->id, c->app_id) != 0;
     mu_auto_free char *text = mu_xasprintf(
-        "%s would get the new, empty directory %s at %s, in place of the data of %s.",
-        c->app_id, after != NULL ? after : empty->source, old->target,
-        before != NULL ? before : old->source);
+        "%s would get the new%s directory %s at %s, in place of the data of %s%s%s.",
+        c->app_id, is_empty ? ", empty" : "", after != NULL ? after : fresh->source,
+        old->target, before != NULL ? before : old->source, is_renamed ? " in " : "",
+        is_renamed ? former->id : "");
     hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_REPLACED_FOLDER,
                                                  .needs_force = true,
                                                  .app_id = c->app_id,
@@ -159,9 +173,9 @@ static void find_losses_of(const struct scheduler *s,
             !plug_is_temporary_path(c->to, &next, m->target)) {
             add_anonymous_loss(p, c, m);
         } else if (is_running_service && is_unmounted(m, &next)) {
-            const struct plug_mount *empty = find_empty_replacement(s, c, m, &next);
-            if (empty != NULL) {
-                add_replaced_folder(p, c, m, empty);
+            const struct plug_mount *fresh = find_replacement(s, c, c->from, m, &next);
+            if (fresh != NULL) {
+                add_replaced_folder(p, c, c->from, m, fresh);
             } else {
                 add_unmounted_volume(p, c, m);
             }
@@ -185,11 +199,90 @@ static void find_losses_of_orphan(const struct scheduler *s,
     }
 }
 
+static bool has_other_writer(const struct scheduler *s,
+                             const struct proposal *p,
+                             const char *id,
+                             const struct plug_mount *m)
+{
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, id, e)) != NULL;) {
+        if (writing_does(writing_next(p, e->value), m)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `former` is the service of `c` under another name, or after its removal. */
+static void find_data_left_behind(const struct scheduler *s,
+                                  struct proposal *p,
+                                  const struct scheduler_change *c,
+                                  const struct mu_app *former)
+{
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(former);
+    PLUG_AUTO_MOUNTS next = plug_mounts_of(c->to);
+    for (size_t i = 0; i < mounts.count; i++) {
+        struct plug_mount m = mounts.v[i];
+        if (plug_is_volume_owner(former)) {
+            m.target = plug_compose_last_target(former, m.source);
+            m.origin = PLUG_ORIGIN_HOST_PATH;
+        }
+        if (m.target == NULL || !m.is_writable || !is_unmounted(&m, &next)) {
+            continue;
+        }
+        const struct plug_mount *fresh = find_replacement(s, c, former, &m, &next);
+        if (fresh != NULL && !has_other_writer(s, p, former->id, &m)) {
+            add_replaced_folder(p, c, former, &m, fresh);
+        }
+    }
+}
+
+/* Many images write to /data, so the target alone does not show a renamed service.
+ * A service that keeps running may only be unselected, which the CLI alone knows. */
+static bool is_renamed_to(const struct proposal *p,
+                          const struct sched_app *old,
+                          const struct mu_app *app)
+{
+    if (old->def == NULL || !plug_is_compose_service(old->def) ||
+        plug_is_volume_owner(old->def) || old->def->image == NULL || app->image == NULL) {
+        return false;
+    }
+    const struct mu_app *next = writing_next(p, old);
+    return (next == NULL || plug_is_volume_owner(next)) &&
+           plug_is_same_image_repository(old->def->image, app->image);
+}
+
+static void find_losses_of_newcomer(const struct scheduler *s,
+                                    struct proposal *p,
+                                    const struct scheduler_change *c)
+{
+    if (c->from != NULL) {
+        find_data_left_behind(s, p, c, c->from);
+    }
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, c->app_id, e)) != NULL;) {
+        const struct sched_app *other = e->value;
+        if (is_renamed_to(p, other, c->to)) {
+            find_data_left_behind(s, p, c, other->def);
+        }
+    }
+}
+
+/* Does a file add the service, or bring it back? */
+static bool is_newcomer(const struct proposal *p, const struct scheduler_change *c)
+{
+    return writing_has_instances(c->to) && plug_is_compose_service(c->to) &&
+           (c->from == NULL || plug_is_volume_owner(c->from)) &&
+           writing_is_declared(p, c->app_id) && !p->command->is_rollback;
+}
+
 void losses_find(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (c->from != NULL && c->to != NULL) {
+        if (is_newcomer(p, c)) {
+            find_losses_of_newcomer(s, p, c);
+        } else if (c->from != NULL && c->to != NULL) {
             find_losses_of(s, p, c);
         } else if (c->from != NULL && p->command->declared.count > 0 &&
                    !p->command->is_rollback) {
