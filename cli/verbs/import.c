@@ -45,6 +45,7 @@ static void remove_from_record(json_t *record, const char *name)
     for (size_t i = 0; i < MU_COUNT_OF(record_lists); i++) {
         remove_from_list(json_object_get(record, record_lists[i]), name);
     }
+    (void)json_object_del(json_object_get(record, "sources"), name);
 }
 
 static int store_record(struct verb *v, const char *secret, const json_t *record)
@@ -351,6 +352,54 @@ static int confirm_replacements(struct importing *m, const json_t *secrets)
     return CLI_DONE;
 }
 
+/* Return a new list of the other variables that the value was interpolated from. */
+static json_t *list_sources(const struct cmp_node *value)
+{
+    json_t *names = json_array();
+    for (const struct cmp_use *use = value->uses; use != NULL; use = use->next) {
+        if (use->kind == CMP_USES_VARIABLE && strcmp(use->name, value->key) != 0) {
+            (void)json_array_append_new(names, json_string(use->name));
+        }
+    }
+    return names;
+}
+
+static void warn_of_sources(struct importing *m)
+{
+    MU_AUTO_BUF(text, CMP_TEXT_MAX);
+    CMP_EACH(value, m->chosen)
+    {
+        json_auto_t *sources = list_sources(cmp_member(m->all, value->key));
+        mu_auto_free char *names = cli_joined(sources);
+        if (names[0] != '\0') {
+            (void)mu_buf_printf(&text, "%s%s (%s)", text.len > 0 ? ", " : "", value->key,
+                                names);
+        }
+    }
+    if (text.len > 0) {
+        cli_hint(m->v->s,
+                 "Warning: These variables are stored with the current values of the "
+                 "variables in them, and do not follow later changes: %s",
+                 mu_buf_str(&text));
+    }
+}
+
+static void record_sources(struct importing *m, json_t *record)
+{
+    if (json_object_get(record, "sources") == NULL) {
+        (void)json_object_set_new(record, "sources", json_object());
+    }
+    json_t *all = json_object_get(record, "sources");
+    CMP_EACH(value, m->chosen)
+    {
+        json_auto_t *sources = list_sources(cmp_member(m->all, value->key));
+        (void)json_object_del(all, value->key);
+        if (json_array_size(sources) > 0) {
+            (void)json_object_set(all, value->key, sources);
+        }
+    }
+}
+
 /* The names of earlier imports stay, because the user has removed their lines. */
 static json_t *extend_record(struct importing *m, const json_t *old)
 {
@@ -461,6 +510,7 @@ static int record_import(struct importing *m, const json_t *before)
         cli_error(v->s, "The name of the file is not UTF-8.");
         return CLI_FAILED;
     }
+    record_sources(m, record);
     if (m->is_scoped) {
         scope_new_variables(m, before, record);
     }
@@ -505,6 +555,7 @@ static int store_import(struct importing *m)
     status = status != CLI_DONE ? status : confirm_replacements(m, secrets);
     status = status != CLI_DONE ? status : verb_store_variables(m->v, secrets, m->chosen);
     if (status == CLI_DONE) {
+        warn_of_sources(m);
         check_network_form(m);
     }
     if (status == CLI_DONE && !m->is_scoped) {

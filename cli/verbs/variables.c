@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/commands/secrets.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -122,6 +123,31 @@ int verb_compare_variable(struct verb *v, const struct cmp_node *value, bool *ou
     return status;
 }
 
+/* An import stores interpolated values. `values` are being stored anew. */
+static void warn_of_copies(struct verb *v,
+                           const json_t *secrets,
+                           const struct cmp_node *values,
+                           const char *name)
+{
+    json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const char *copy;
+        const json_t *unused;
+        json_t *sources = json_object_get(
+            json_object_get(json_array_get(rows, i), "env_file"), "sources");
+        json_object_foreach (sources, copy, unused) {
+            if (cmp_import_lists(sources, copy, name) &&
+                cmp_member(values, copy) == NULL) {
+                cli_hint(
+                    v->s,
+                    "Warning: %s was imported with an earlier value of %s in it. Set "
+                    "%s too.",
+                    copy, name, copy);
+            }
+        }
+    }
+}
+
 int verb_store_variables(struct verb *v,
                          const json_t *secrets,
                          const struct cmp_node *values)
@@ -140,6 +166,9 @@ int verb_store_variables(struct verb *v,
             verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
         const char *change = row != NULL ? "replaced" : "stored";
         cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
+        if (has_changed) {
+            warn_of_copies(v, secrets, values, value->key);
+        }
         has_news = has_news || has_changed;
     }
     if (has_news) {

@@ -129,10 +129,11 @@ def mistakes_are_refused():
 def imported_variables_take_the_place_of_their_file():
     services = {"web": service("${IMAGE:-none}", env_file=".env"), "db": service(env_file="db.env", secrets=["key"])}
     laptop, ci = (Checkout(name, "shop/files", services, secrets={"key": {"environment": "KEY"}}) for name in ("importer", "bare"))
-    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\n")
+    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\nURL=u:${{PW}}\n")
     (laptop.dir / "db.env").write_text("PW=other\nOWN=db\n")
     said = laptop("variables", "import", ".env")
     check("BASE: skipped" in said and "IMAGE: skipped" in said, "the client's variables are named", said)
+    check("URL (PW)" in said, "an interpolated value gets a warning", said)
     laptop("variables", "import", "db.env", status=1)
     laptop("variables", "import", "db.env", "OWN")
     laptop("variables", "set", "KEY", given=MARK)
@@ -145,12 +146,12 @@ def imported_variables_take_the_place_of_their_file():
 
     users = {row["name"]: row["users"] for row in json.loads(ci("variables", "--json"))["variables"]}
     check(users["KEY"] == users["OWN"] == ["/shop/files/db"], "a variable has its users, also through a secret", users)
-    ci("variables", "set", "PW", given=f"{MARK}2")
+    check("Set URL too" in ci("variables", "set", "PW", given=f"{MARK}2"), "a rotation names the values that have the old one")
     said = ci.muster("secret", "list", "shop/files") + ci.muster("app", "show", "shop/files") + ci("diff", IMAGE="busybox", status=7)
     check("/_" not in said and "MUSTER_VARIABLE" not in said, "no view has an internal name", said)
     ci.muster("secret", "delete", "shop/files/_variables/KEY", status=5)
     ci("variables", "rm", "KEY", typed="n\n", status=1)
-    ci("variables", "rm", "KEY", "PW", "OWN")
+    ci("variables", "rm", "KEY", "PW", "OWN", "URL")
     check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
 
 

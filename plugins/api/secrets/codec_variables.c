@@ -110,6 +110,18 @@ static void write_imported_names(struct mu_jw *w, const json_t *record, const ch
     mu_jw_array_end(w);
 }
 
+static void write_imported_sources(struct mu_jw *w, json_t *sources)
+{
+    const char *name;
+    const json_t *unused;
+    mu_jw_key(w, "sources");
+    mu_jw_object_begin(w);
+    json_object_foreach (sources, name, unused) {
+        write_imported_names(w, sources, name);
+    }
+    mu_jw_object_end(w);
+}
+
 /* This is the only stored value that the list shows. It holds only names. */
 static void write_imported_file(const struct sec_variables *v,
                                 const struct mu_secret_row *row,
@@ -132,6 +144,7 @@ static void write_imported_file(const struct sec_variables *v,
     write_imported_names(w, record, "local");
     write_imported_names(w, record, "omitted");
     write_imported_names(w, record, "scoped");
+    write_imported_sources(w, json_object_get(record, "sources"));
     mu_jw_object_end(w);
 }
 

@@ -1027,6 +1027,7 @@ export interface Secret {
     local: string[]; // Its variables that cannot be stored.
     omitted: string[]; // Its variables that an import of named variables left out.
     scoped: string[]; // Those of `stored` that only services with this `env_file` get. They are not used for interpolation.
+    sources?: Record<string, string[]>; // For each of `stored` that was interpolated at the import: the variables that its value was made from.
   }; // Only for the kind `env_file`. Absent if the leader cannot decrypt the record.
 }
 
