@@ -80,7 +80,7 @@ bool verb_import_has_name(struct verb *v, const json_t *secrets, const char *nam
     return has;
 }
 
-void verb_import_note_reach(struct verb *v, const json_t *secrets, const char *name)
+static void note_reach(struct verb *v, const json_t *secrets, const char *name)
 {
     json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -97,6 +97,46 @@ void verb_import_note_reach(struct verb *v, const json_t *secrets, const char *n
                 name, cli_text(record, "path"), name);
         }
     }
+}
+
+/* The row of the only record that has the name, if the variable was empty there. */
+static const json_t *find_only_empty(const json_t *rows, const char *name)
+{
+    const json_t *found = NULL;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i),
+                     *record = json_object_get(row, "env_file");
+        if (!is_in_record(record, name)) {
+            continue;
+        }
+        if (found != NULL || !cmp_import_lists(record, "empty", name)) {
+            return NULL;
+        }
+        found = row;
+    }
+    return found;
+}
+
+int verb_import_adopt(struct verb *v, const json_t *secrets, const char *name)
+{
+    json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
+    const json_t *row = find_only_empty(rows, name);
+    /* A rotation must not bring a value to services that have not had it. */
+    if (row == NULL || verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, name) != NULL) {
+        note_reach(v, secrets, name);
+        return CLI_DONE;
+    }
+    json_auto_t *record = json_deep_copy(json_object_get(row, "env_file"));
+    remove_from_record(record, name);
+    (void)json_array_append_new(json_object_get(record, "stored"), json_string(name));
+    int status = store_record(v, cli_text(row, "name"), record);
+    if (status == CLI_DONE) {
+        cli_hint(v->s,
+                 "Note: This value fills the empty %s of %s. If the file still has that "
+                 "line, remove it, because it wins.",
+                 name, cli_text(record, "path"));
+    }
+    return status;
 }
 
 int verb_import_forget(struct verb *v,
@@ -249,6 +289,26 @@ static bool choose_named(struct importing *m, const char *const *names, size_t c
     return true;
 }
 
+static void choose_all(struct importing *m)
+{
+    size_t empty_count = 0;
+    CMP_EACH(value, m->all)
+    {
+        const char *reason = reason_to_skip(m, value);
+        if (value->text[0] == '\0') {
+            empty_count++;
+        } else if (reason != NULL) {
+            cli_say(m->v->s, "%s: skipped, because %s", value->key, reason);
+        } else {
+            cmp_put_text(m->r, m->chosen, value->key, value->text);
+        }
+    }
+    if (empty_count > 0) {
+        cli_say(m->v->s, "Skipped %zu empty variable%s.", empty_count,
+                empty_count > 1 ? "s" : "");
+    }
+}
+
 static bool choose_imported(struct importing *m, const char *const *names, size_t count)
 {
     struct verb *v = m->v;
@@ -256,14 +316,8 @@ static bool choose_imported(struct importing *m, const char *const *names, size_
     if (!choose_named(m, names, count)) {
         return false;
     }
-    CMP_EACH(value, count == 0 ? m->all : NULL)
-    {
-        const char *reason = reason_to_skip(m, value);
-        if (reason != NULL) {
-            cli_say(v->s, "%s: skipped, because %s", value->key, reason);
-        } else {
-            cmp_put_text(m->r, m->chosen, value->key, value->text);
-        }
+    if (count == 0) {
+        choose_all(m);
     }
     CMP_EACH(value, m->chosen)
     {

@@ -11,8 +11,10 @@ int verb_import(struct verb *v, const char *path, const char *const *names, size
 json_t *verb_import_paths(struct verb *v, const json_t *secrets, const char *name);
 /* Whether a record has the name, also as that of an empty or skipped variable. */
 bool verb_import_has_name(struct verb *v, const json_t *secrets, const char *name);
-/* Name the files that do not pass on the variable's stored value, or that alone do. */
-void verb_import_note_reach(struct verb *v, const json_t *secrets, const char *name);
+/* For `variables set`, with the secrets from before it: let a new variable fill the empty
+ * one of an imported file. Otherwise name the files that do not pass the value on, or
+ * that alone do. */
+int verb_import_adopt(struct verb *v, const json_t *secrets, const char *name);
 /* Take the names out of the records. A record without stored variables is deleted. */
 int verb_import_forget(struct verb *v,
                        const json_t *secrets,

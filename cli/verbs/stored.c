@@ -34,10 +34,7 @@ static int set_variable(struct verb *v, const char *name, const char *path)
     json_auto_t *secrets = NULL;
     status = verb_stored_list(v, &secrets);
     status = status != CLI_DONE ? status : verb_store_variables(v, secrets, values);
-    if (status == CLI_DONE) {
-        verb_import_note_reach(v, secrets, name);
-    }
-    return status;
+    return status != CLI_DONE ? status : verb_import_adopt(v, secrets, name);
 }
 
 static int confirm_removal(struct verb *v,

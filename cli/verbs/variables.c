@@ -152,7 +152,7 @@ int verb_store_variables(struct verb *v,
                          const json_t *secrets,
                          const struct cmp_node *values)
 {
-    bool has_news = false;
+    bool has_news = false, is_used = false;
     CMP_EACH(value, values)
     {
         bool has_changed = false;
@@ -167,12 +167,19 @@ int verb_store_variables(struct verb *v,
         const char *change = row != NULL ? "replaced" : "stored";
         cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
         if (has_changed) {
+            mu_auto_free char *users = cli_secret_users(secrets, row);
+            is_used |= users[0] != '\0';
             warn_of_copies(v, secrets, values, value->key);
         }
         has_news = has_news || has_changed;
     }
-    if (has_news) {
+    if (is_used) {
         cli_say(v->s, "The next 'muster compose up' of %s deploys the change.",
+                v->group + 1);
+    } else if (has_news) {
+        cli_say(v->s,
+                "A service of %s that refers to a new value gets it at the next 'muster "
+                "compose up'.",
                 v->group + 1);
     }
     return CLI_DONE;

@@ -129,20 +129,22 @@ def mistakes_are_refused():
 def imported_variables_take_the_place_of_their_file():
     services = {"web": service("${IMAGE:-none}", env_file=".env"), "db": service(env_file="db.env", secrets=["key"])}
     laptop, ci = (Checkout(name, "shop/files", services, secrets={"key": {"environment": "KEY"}}) for name in ("importer", "bare"))
-    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\nURL=u:${{PW}}\n")
+    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\nLATER=\nURL=u:${{PW}}\n")
     (laptop.dir / "db.env").write_text("PW=other\nOWN=db\n")
     said = laptop("variables", "import", ".env")
     check("BASE: skipped" in said and "IMAGE: skipped" in said, "the client's variables are named", said)
     check("URL (PW)" in said, "an interpolated value gets a warning", said)
+    check("2 empty variables" in said and "EMPTY" not in said, "empty variables share one line", said)
+    laptop("variables", "set", "LATER", given="filled")
     laptop("variables", "import", "db.env", status=1)
     laptop("variables", "import", "db.env", "OWN")
-    laptop("variables", "set", "KEY", given=MARK)
+    check("deploys the change" not in laptop("variables", "set", "KEY", given=MARK), "a new name promises no change")
     check("PW was not imported" in ci("up", "--wait", IMAGE="busybox", status=1), "a file that was imported in part is still needed")
     (ci.dir / "db.env").write_text("")
     ci("up", "--wait", IMAGE="busybox")
-    ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no}"
+    ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no} ${LATER-no}"
     seen = inside("shop/files/web", ask), inside("shop/files/db", ask)
-    check(seen == (f"{MARK} . no busybox no\n", "no no. db no no\n"), "each service has the variables of its own file", seen)
+    check(seen == (f"{MARK} . no busybox no filled\n", "no no. db no no no\n"), "each service has the variables of its own file", seen)
 
     users = {row["name"]: row["users"] for row in json.loads(ci("variables", "--json"))["variables"]}
     check(users["KEY"] == users["OWN"] == ["/shop/files/db"], "a variable has its users, also through a secret", users)
@@ -151,7 +153,7 @@ def imported_variables_take_the_place_of_their_file():
     check("/_" not in said and "MUSTER_VARIABLE" not in said, "no view has an internal name", said)
     ci.muster("secret", "delete", "shop/files/_variables/KEY", status=5)
     ci("variables", "rm", "KEY", typed="n\n", status=1)
-    ci("variables", "rm", "KEY", "PW", "OWN", "URL")
+    ci("variables", "rm", "KEY", "PW", "OWN", "URL", "LATER")
     check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
 
 
