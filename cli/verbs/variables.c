@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/commands/secrets.h"
+#include "cli/compose/reading/imports.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -106,9 +107,52 @@ bool verb_check_variable_value(struct verb *v,
     return false;
 }
 
-int verb_store_variables(struct verb *v, const struct cmp_node *values)
+int verb_compare_variable(struct verb *v, const struct cmp_node *value, bool *out_differs)
 {
-    bool has_news = false;
+    struct cli_reply r;
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/secrets/%s?roll=false&dryRun=true",
+                     verb_stored_name(v, PLUG_STORED_VARIABLES, value->key));
+    int status = cli_put_bytes(v->s, path, value->text, strlen(value->text), &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        status = cli_reply_explain(v->s, &r);
+    } else if (status == CLI_DONE) {
+        *out_differs = json_is_true(json_object_get(r.json, "changed"));
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+/* An import stores interpolated values. `values` are being stored anew. */
+static void warn_of_copies(struct verb *v,
+                           const json_t *secrets,
+                           const struct cmp_node *values,
+                           const char *name)
+{
+    json_auto_t *rows = verb_stored_rows(v, secrets, PLUG_IMPORTED_FILES);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const char *copy;
+        const json_t *unused;
+        json_t *sources = json_object_get(
+            json_object_get(json_array_get(rows, i), "env_file"), "sources");
+        json_object_foreach (sources, copy, unused) {
+            if (cmp_import_lists(sources, copy, name) &&
+                cmp_member(values, copy) == NULL) {
+                cli_hint(
+                    v->s,
+                    "Warning: %s was imported with an earlier value of %s in it. Set "
+                    "%s too.",
+                    copy, name, copy);
+            }
+        }
+    }
+}
+
+int verb_store_variables(struct verb *v,
+                         const json_t *secrets,
+                         const struct cmp_node *values)
+{
+    bool has_news = false, is_used = false;
     CMP_EACH(value, values)
     {
         bool has_changed = false;
@@ -118,11 +162,24 @@ int verb_store_variables(struct verb *v, const struct cmp_node *values)
         if (status != CLI_DONE) {
             return status;
         }
-        cli_say(v->s, "%s: %s", value->key, has_changed ? "stored" : "unchanged");
+        const json_t *row =
+            verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
+        const char *change = row != NULL ? "replaced" : "stored";
+        cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
+        if (has_changed) {
+            mu_auto_free char *users = cli_secret_users(secrets, row);
+            is_used |= users[0] != '\0';
+            warn_of_copies(v, secrets, values, value->key);
+        }
         has_news = has_news || has_changed;
     }
-    if (has_news) {
+    if (is_used) {
         cli_say(v->s, "The next 'muster compose up' of %s deploys the change.",
+                v->group + 1);
+    } else if (has_news) {
+        cli_say(v->s,
+                "A service of %s that refers to a new value gets it at the next 'muster "
+                "compose up'.",
                 v->group + 1);
     }
     return CLI_DONE;

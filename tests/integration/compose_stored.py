@@ -120,33 +120,40 @@ def mistakes_are_refused():
         body = {"definitions": [{"id": "/blog", "apps": []}], "secrets": {"blog/copy": {"parts": parts}}}
         response = cluster.request(C.api, "POST", "/muster/releases?dryRun=true", body, headers=bearer(TOKENS["stranger"]))
         check(response[0] == status, f"the parts {parts[:1]} get {status}", response)
+    parts = ['{"stored": [], "path": "', {"secret": "shop/mistakes/_variables/V"}, '"}']
+    body = {"definitions": [{"id": "/shop/mistakes", "apps": []}], "secrets": {"shop/mistakes/_env_files/0": {"parts": parts}}}
+    response = cluster.request(C.api, "POST", "/muster/releases", body, headers=bearer(TOKENS["deployer"]))
+    check(response[0] == 400, "a record, which the list of secrets shows, has no parts", response, C.get("/muster/secrets"))
 
 
 def imported_variables_take_the_place_of_their_file():
     services = {"web": service("${IMAGE:-none}", env_file=".env"), "db": service(env_file="db.env", secrets=["key"])}
     laptop, ci = (Checkout(name, "shop/files", services, secrets={"key": {"environment": "KEY"}}) for name in ("importer", "bare"))
-    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\n")
+    (laptop.dir / ".env").write_text(f"BASE=busy\nIMAGE=${{BASE}}box\nPW={MARK}\nEMPTY=\nLATER=\nURL=u:${{PW}}\n")
     (laptop.dir / "db.env").write_text("PW=other\nOWN=db\n")
     said = laptop("variables", "import", ".env")
     check("BASE: skipped" in said and "IMAGE: skipped" in said, "the client's variables are named", said)
+    check("URL (PW)" in said, "an interpolated value gets a warning", said)
+    check("2 empty variables" in said and "EMPTY" not in said, "empty variables share one line", said)
+    laptop("variables", "set", "LATER", given="filled")
     laptop("variables", "import", "db.env", status=1)
     laptop("variables", "import", "db.env", "OWN")
-    laptop("variables", "set", "KEY", given=MARK)
+    check("deploys the change" not in laptop("variables", "set", "KEY", given=MARK), "a new name promises no change")
     check("PW was not imported" in ci("up", "--wait", IMAGE="busybox", status=1), "a file that was imported in part is still needed")
     (ci.dir / "db.env").write_text("")
     ci("up", "--wait", IMAGE="busybox")
-    ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no}"
+    ask = "echo ${PW-no} ${EMPTY-no}. ${OWN-no} ${IMAGE-no} ${KEY-no} ${LATER-no}"
     seen = inside("shop/files/web", ask), inside("shop/files/db", ask)
-    check(seen == (f"{MARK} . no busybox no\n", "no no. db no no\n"), "each service has the variables of its own file", seen)
+    check(seen == (f"{MARK} . no busybox no filled\n", "no no. db no no no\n"), "each service has the variables of its own file", seen)
 
     users = {row["name"]: row["users"] for row in json.loads(ci("variables", "--json"))["variables"]}
     check(users["KEY"] == users["OWN"] == ["/shop/files/db"], "a variable has its users, also through a secret", users)
-    ci("variables", "set", "PW", given=f"{MARK}2")
+    check("Set URL too" in ci("variables", "set", "PW", given=f"{MARK}2"), "a rotation names the values that have the old one")
     said = ci.muster("secret", "list", "shop/files") + ci.muster("app", "show", "shop/files") + ci("diff", IMAGE="busybox", status=7)
     check("/_" not in said and "MUSTER_VARIABLE" not in said, "no view has an internal name", said)
     ci.muster("secret", "delete", "shop/files/_variables/KEY", status=5)
     ci("variables", "rm", "KEY", typed="n\n", status=1)
-    ci("variables", "rm", "KEY", "PW", "OWN")
+    ci("variables", "rm", "KEY", "PW", "OWN", "URL", "LATER")
     check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
 
 
@@ -160,8 +167,58 @@ def an_imported_variable_is_not_lost_in_silence():
     (laptop.dir / "db.env").write_text("LEVEL=info\n")
     call("sh", "-ec", f"cd {laptop.dir}; git init -q; git add db.env")
     laptop("up", "--wait")
+    call("git", "-C", laptop.dir, "mv", "db.env", "new.env")
+    laptop.file["services"]["db"]["env_file"] = "new.env"
+    said = laptop("up", "--wait", status=1)
+    check("PW was imported from db.env" in said and "No service gets PW" in said, "a renamed file stops the deploy", said)
+    (laptop.dir / "new.env").write_text(f"PW={MARK}\n")
+    laptop("variables", "import", "new.env")
+    (laptop.dir / "new.env").write_text("LEVEL=info\n")
+    check("PW" not in laptop("up", "--wait"), "an import under the new name is the remedy")
     laptop("variables", "rm", "PW")
-    check("db.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
+    check("new.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
+
+
+def an_env_file_does_not_feed_the_interpolation():
+    def wanted(*names):
+        return {"environment": {"OWN": None, **{f"GETS_{name}": f"${{{name}:-no}}" for name in names}}}
+    laptop = Checkout("scoped", "shop/scoped", {"db": service(env_file="db.env"), "web": service(**wanted("OWN", "EARLIER", "BOTH", "PIPED"))})
+
+    def check_web_gets(names, why, *flags):
+        environment = json.loads(laptop(*flags, "config", "--format=json"))["services"]["web"]["environment"]
+        check({name for name, value in environment.items() if value not in (None, "no")} == set(names.split()), why, environment)
+    laptop("variables", "set", "EARLIER", given=MARK)
+    (laptop.dir / "db.env").write_text("".join(f"{name}=a\n" for name in ("OWN", "EARLIER", "BOTH", "PIPED")))
+    for _ in range(2):
+        laptop("variables", "import", "db.env")
+        check_web_gets("GETS_EARLIER", "an import scopes only the variables that it creates")
+    (laptop.dir / "db.env").write_text("")
+    check_web_gets("OWN GETS_OWN GETS_EARLIER GETS_BOTH GETS_PIPED", "--env-file feeds the interpolation", "--env-file=db.env")
+    (laptop.dir / ".env").write_text("BOTH=a\n")
+    laptop("variables", "import", ".env")
+    laptop("variables", "import", "-", given=f"PIPED={MARK}\n")
+    check("env_file: db.env" in laptop("variables", "set", "OWN", given=f"{MARK}2"), "a rotation tells the variable's reach")
+    (laptop.dir / ".env").unlink()
+    check_web_gets("GETS_EARLIER GETS_BOTH GETS_PIPED", "other imports widen a variable, and a rotation does not")
+
+    laptop.file["services"] = {"db": service(env_file="db.env", environment={"URL": "${OWN:?}"})}
+    check("env_file: db.env" in laptop("up", "--wait", status=1), "the error tells why the stored value does not count")
+    laptop.file["services"]["db"]["environment"]["URL"] = "${OWN:-}"
+    check("overrides" not in laptop("up", "--wait", OWN="shell"), "the shell does not override a scoped variable")
+    check(inside("shop/scoped/db", "echo $OWN $URL") == f"{MARK}2 shell\n", "each has its own value")
+    check("OWN was set" in laptop("up", "--wait", status=1), "the file's variable does not hide that ${OWN} becomes empty")
+    (laptop.dir / "db.env").write_text("OWN=development\n")
+    check("[y/N]" in laptop("up", "--wait", OWN="shell", typed="n\n", status=1), "a line of the file does override it")
+
+
+def an_import_warns_of_the_bridge_form():
+    laptop = Checkout("bridged", "shop/bridged", {"db": service(env_file="db.env", scale=0)})
+    (laptop.dir / "db.env").write_text(f"PW={MARK}\n")
+    check("--network=private" not in laptop("variables", "import", "db.env"), "a new project would be private")
+    with_rights = {"MUSTER_URL": f"http://ops:ops-secret@127.0.0.1:{C.api}"}
+    laptop("up", "-d", "--network=bridge", **with_rights)
+    said = laptop("variables", "import", "db.env")
+    check("--network=private" in said and "Remove" not in said, "the user is told to keep the lines", said)
 
 
 def a_laptop_changes_production_only_on_purpose():
@@ -177,11 +234,27 @@ def a_laptop_changes_production_only_on_purpose():
         (ci.dir / name).write_text(text)
         check("[y/N]" in ci("up", "--wait", typed="n\n", status=1), f"a terminal is asked about {name}")
         (ci.dir / name).unlink()
+    (ci.dir / "local.env").write_text("NEW=a\nV=development\n")
+    check("[y/N]" in ci("variables", "import", "local.env", typed="n\n", status=1), "an import asks too")
     check(C.get("/muster/secrets")["secrets"] == before, "no secret has changed, and none is left over")
+    said = ci("variables", "import", "local.env")
+    check("used by /shop/accident/web" in said and "V: replaced" in said and "NEW: stored" in said, "without a terminal, an import warns", said)
+    check("[y/N]" not in ci("variables", "import", "local.env", typed=""), "an equal value needs no question")
+    (ci.dir / "local.env").write_text(f"V={MARK}\n")
+    ci("variables", "import", "--yes", "local.env", typed="")
     (ci.dir / name).write_text(text)
     check(name in ci("up", "--wait"), "without a terminal, there is a warning")
     (ci.dir / name).write_text(text.replace("1", "2"))
     ci("up", "--wait", typed="")
+    ci.file["services"]["tool"] = service(depends_on=["web"], profiles=["tools"])
+    (ci.dir / ".env").write_text("V=development")
+    for verb in "stop", *cluster.if_long("down"):
+        ci(verb)
+        ci("run", "--rm", "tool", "true")
+        check(inside("shop/accident/web", "echo $A") == f"{MARK}\n", f"after `{verb}`, a run starts a dependency as it was deployed")
+    ci.muster("app", "scale", "shop/accident/web", "0")
+    check("[y/N]" in ci("run", "--rm", "tool", "true", typed="n\n", status=1), "a run asks before it changes a dependency")
+    check("[y/N]" not in ci("run", "--rm", "--yes", "tool", "true", typed=""), "--yes skips the question")
 
 
 def jobs_follow_the_release_and_errors_quote_no_value():
@@ -366,6 +439,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
+                             an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,

@@ -1,10 +1,11 @@
 /* See imports.h. */
 #include "cli/compose/reading/imports.h"
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cli/apply/origin_rules.h"
-#include "cli/compose/reading/references.h"
+#include "cli/fields.h"
 #include "kit/texts.h"
 
 const char *cmp_import_path(struct cmp_run *r, const char *folder, const char *path)
@@ -40,6 +41,11 @@ const json_t *cmp_import_get(struct cmp_run *r, const char *import_path)
     return record;
 }
 
+const json_t *cmp_import_records(const struct cmp_run *r)
+{
+    return r->stored != NULL ? r->stored->get_imports(r->stored->arg) : NULL;
+}
+
 bool cmp_import_lists(const json_t *record, const char *list, const char *name)
 {
     size_t i;
@@ -52,31 +58,84 @@ bool cmp_import_lists(const json_t *record, const char *list, const char *name)
     return false;
 }
 
-static void put_imported_list(struct cmp_run *r,
-                              const json_t *names,
-                              bool is_stored,
-                              const char *path,
-                              struct cmp_node *map)
+bool cmp_import_is_among(struct cmp_run *r,
+                         const char *import_path,
+                         const struct cmp_node *paths)
 {
-    const struct cmp_node file = {.place = {path, 1, 1}, .folder = ""};
-    for (size_t i = 0; i < json_array_size(names) && !cmp_is_full(r); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        const char *text = is_stored && name != NULL ? cmp_reference_to(r, name) : "";
-        /* A removed variable is missing, as after the removal of its line. */
-        if (name == NULL || text == NULL) {
-            continue;
+    CMP_EACH(path, paths)
+    {
+        if (strcmp(cmp_import_path(r, r->folder, path->text), import_path) == 0) {
+            return true;
         }
-        struct cmp_node *pair = cmp_new(r, CLI_NODE_SCALAR, &file);
-        pair->text = text;
-        cmp_put(map, mu_arena_strdup(&r->arena, name), pair);
     }
+    return false;
 }
 
-void cmp_import_put(struct cmp_run *r,
-                    const json_t *record,
-                    const char *path,
-                    struct cmp_node *map)
+const char *cmp_import_scope(struct cmp_run *r, const char *name)
 {
-    put_imported_list(r, json_object_get(record, "stored"), true, path, map);
-    put_imported_list(r, json_object_get(record, "empty"), false, path, map);
+    size_t i;
+    const char *scope = NULL;
+    const json_t *record, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        if (!cmp_import_lists(record, "scoped", name)) {
+            continue;
+        }
+        scope = cli_text(record, "path");
+        /* The import cannot know that a later command has this file as --env-file. */
+        if (cmp_import_is_among(r, scope, r->interpolation_files)) {
+            return NULL;
+        }
+    }
+    return scope;
+}
+
+bool cmp_import_is_overridden(struct cmp_run *r, const char *name)
+{
+    bool has_line = cmp_member(r->overridden_imports, name) != NULL;
+    return (has_line || cmp_member(r->local_variables, name) != NULL) &&
+           r->stored != NULL &&
+           r->stored->get(r->stored->arg, PLUG_STORED_VARIABLES, name) != NULL &&
+           (has_line || cmp_import_scope(r, name) == NULL);
+}
+
+static bool has_named_file(struct cmp_run *r, const char *name)
+{
+    size_t i;
+    const json_t *record, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        if (cmp_import_lists(record, "stored", name) &&
+            cmp_import_is_among(r, cli_text(record, "path"), r->env_files)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The origins miss a file that is renamed before its variables are first deployed. */
+void cmp_import_warn_unnamed(struct cmp_run *r)
+{
+    size_t i, k;
+    json_t *listed;
+    const json_t *record, *records = cmp_import_records(r);
+    json_array_foreach (records, i, record) {
+        const char *path = cli_text(record, "path");
+        if (cmp_import_is_among(r, path, r->env_files)) {
+            continue;
+        }
+        json_auto_t *names = json_array();
+        json_array_foreach (json_object_get(record, "scoped"), k, listed) {
+            if (!has_named_file(r, json_string_value(listed))) {
+                (void)json_array_append(names, listed);
+            }
+        }
+        if (json_array_size(names) > 0) {
+            mu_auto_free char *joined = cli_joined(names);
+            cmp_warn(
+                r, NULL,
+                "No service gets %s, because no 'env_file' names '%s'. If you have "
+                "renamed that file, import the variables from the new one. Otherwise "
+                "remove them with 'muster compose variables rm'.",
+                joined, path);
+        }
+    }
 }

@@ -300,13 +300,17 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
     const char *usual = cmp_path(f->r, f->folder, ".env");
     const char *off = cmp_variable(&f->scope, "COMPOSE_DISABLE_ENV_FILE");
     bool is_off = off != NULL && (strcmp(off, "1") == 0 || strcasecmp(off, "true") == 0);
-    if (cmp_first(env_files) == NULL && !is_off && is_a_file(f->r, usual)) {
-        cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
+    if (cmp_first(env_files) == NULL && !is_off) {
+        append_text(f->r, f->r->interpolation_files, usual);
+        if (is_a_file(f->r, usual)) {
+            cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
+        }
     }
     record_env_files(f->r, env_files);
     CMP_EACH(file, env_files)
     {
         const char *path = cmp_path(f->r, file->folder, file->text);
+        append_text(f->r, f->r->interpolation_files, path);
         if (!is_tolerated_gap(f->r, path)) {
             cmp_env_file_read(f->r, &f->scope, file, path, false);
         }
@@ -585,6 +589,27 @@ static bool has_profile(const struct cmp_node *services, const char *name)
     return strcmp(name, "*") == 0;
 }
 
+/* Put these variables into the map, as if the file at `path` had them. */
+static void put_imported_list(struct cmp_run *r,
+                              const json_t *names,
+                              bool is_stored,
+                              const char *path,
+                              struct cmp_node *map)
+{
+    const struct cmp_node file = {.place = {path, 1, 1}, .folder = ""};
+    for (size_t i = 0; i < json_array_size(names) && !cmp_is_full(r); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *text = is_stored && name != NULL ? cmp_reference_to(r, name) : "";
+        /* A removed variable is missing, as after the removal of its line. */
+        if (name == NULL || text == NULL) {
+            continue;
+        }
+        struct cmp_node *pair = cmp_new(r, CLI_NODE_SCALAR, &file);
+        pair->text = text;
+        cmp_put(map, mu_arena_strdup(&r->arena, name), pair);
+    }
+}
+
 /* A variable that the import has left in the file may come from the shell instead, but
  * only if the Compose file has taken it from there. A name such as USER must not. */
 static void take_unimported(struct file_set *f,
@@ -642,7 +667,8 @@ static void read_imported_file(struct file_set *f,
 {
     struct cmp_run *r = f->r;
     struct plug_reference ref;
-    cmp_import_put(r, record, path, scope->map);
+    put_imported_list(r, json_object_get(record, "stored"), true, path, scope->map);
+    put_imported_list(r, json_object_get(record, "empty"), false, path, scope->map);
     if (is_a_file(r, path)) {
         cmp_env_file_read(r, scope, file, path, cmp_is(file, "format", "raw"));
     } else {
@@ -651,11 +677,10 @@ static void read_imported_file(struct file_set *f,
     }
     CMP_EACH(pair, scope->map)
     {
-        if (cmp_import_lists(record, "stored", pair->key)) {
-            cmp_note_use(r, pair, CMP_USES_VARIABLE, pair->key);
-            if (!cmp_reference_find(r, pair->text, &ref)) {
-                cmp_note_local(r, pair->key);
-            }
+        if (cmp_import_lists(record, "stored", pair->key) &&
+            !cmp_reference_find(r, pair->text, &ref)) {
+            cmp_note_local(r, pair->key);
+            cmp_put_text(r, r->overridden_imports, pair->key, "");
         }
     }
 }
@@ -764,6 +789,9 @@ bool cmp_project_read(struct cmp_run *r,
         request->env_files.count > 0
             ? list_of_texts(r, request->env_files.v, request->env_files.count)
             : list_in_variable(&start, "COMPOSE_ENV_FILES", ",");
+    r->folder = start.folder;
+    r->interpolation_files = cmp_new(r, CLI_NODE_LIST, NULL);
+    r->overridden_imports = cmp_new(r, CLI_NODE_MAP, NULL);
     read_variables(&start, env_files);
     const struct cmp_node *paths = choose_files(&start, request, &out->override_file);
     if (paths->first == NULL) {
@@ -773,6 +801,7 @@ bool cmp_project_read(struct cmp_run *r,
                          {&start.scope, NULL},
                          given != NULL ? given : folder_of(r, paths->first->text),
                          0};
+    r->folder = f.folder;
     /* COMPOSE_FILE may lead to another folder, which has its own .env. */
     if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
         read_variables(&f, NULL);
