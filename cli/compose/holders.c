@@ -6,6 +6,7 @@
 
 #include <muster/network.h>
 
+#include "apps/image_repository.h"
 #include "base/alloc.h"
 #include "cli/compose/names/project_name.h"
 #include "cli/compose/names/volume_keys.h"
@@ -14,7 +15,6 @@
 #include "cli/described.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
-#include "containers/images/repository.h"
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): `store` is being declared */
 #define EACH_STORE(store, all)                                                           \

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "apps/compose/conventions.h"
+#include "apps/image_repository.h"
 #include "cli/compose/description.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/described.h"
 #include "cli/fields.h"
-#include "containers/images/repository.h"
 
 const char *cmp_path_key(struct cmp_run *r, const char *base, const char *path)
 {

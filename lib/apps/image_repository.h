@@ -1,6 +1,6 @@
 /* Compares the names of images without their tags and digests. Pure. */
-#ifndef PLUG_IMAGES_REPOSITORY_H
-#define PLUG_IMAGES_REPOSITORY_H
+#ifndef PLUG_IMAGE_REPOSITORY_H
+#define PLUG_IMAGE_REPOSITORY_H
 
 #include <stdbool.h>
 #include <string.h>
