@@ -73,7 +73,10 @@ void jdg_guard_init(struct jdg_guard *g,
         .is_on = true,
         .own = {.baseline = *baseline, .min_requests = release->min_requests}};
     struct front_search s = {g, recent, now_ms};
-    jdg_project_each_other(release->core, release->app, consider_front, &s);
+    /* A rollback would only make it load its data a second time. */
+    if (!jdg_project_may_be_loading(release->app)) {
+        jdg_project_each_other(release->core, release->app, consider_front, &s);
+    }
 }
 
 void jdg_guard_release(struct jdg_guard *g)

@@ -118,6 +118,11 @@ bool jdg_project_depends_on(const struct mu_core *core,
     return depends;
 }
 
+bool jdg_project_may_be_loading(const struct mu_app *app)
+{
+    return app->checks.count == 0 && plug_has_mount(app, plug_mount_keeps_data);
+}
+
 struct survey_walk {
     const struct mu_core *core;
     const struct mu_app *app;
@@ -144,6 +149,9 @@ static enum jdg_needs state_of_need(const struct survey_walk *w,
                               r->last_failure->wall_ms > w->deployment_ms;
         bool is_missed = has_just_ended || (is_declared && r->given_up > 0);
         return is_missed ? JDG_NEEDS_DOWN : JDG_NEEDS_UP;
+    }
+    if (is_deploying && jdg_project_may_be_loading(r->app)) {
+        return JDG_NEEDS_DOWN;
     }
     const struct jdg_ready ready = jdg_project_find_ready(w->core, r->app);
     if (ready.has_old || ready.new_task[0] != '\0') {

@@ -29,6 +29,9 @@ bool jdg_project_depends_on(const struct mu_core *core,
                             const struct mu_app *app,
                             const char *other_id);
 
+/* A database opens its port before it has loaded its data. Only a health check tells. */
+bool jdg_project_may_be_loading(const struct mu_app *app);
+
 struct jdg_ready {
     bool has_old;
     char new_task[MU_ID_MAX]; /* "": no instance of app's configuration is ready */

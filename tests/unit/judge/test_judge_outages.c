@@ -32,7 +32,8 @@ struct row {
     const char *db;     /* NULL: up */
     uint32_t action;
     bool is_behind_proxy, has_no_depends_on, stops_first, is_marathon_app, is_return;
-    bool fails_over; /* when the new instance is ready */
+    const char *has_data; /* the id of a service with a volume and no health check */
+    bool fails_over;      /* when the new instance is ready */
 };
 
 static struct version {
@@ -181,6 +182,11 @@ static struct mu_app *make_service(const char *id, int64_t version_ms, const cha
     (void)mu_app_add_port(a);
     if (!w.row->is_marathon_app) {
         mu_pairs_add(&a->labels, PLUG_LABEL_PORT_VARIABLES, "false");
+    }
+    if (w.row->has_data != NULL && strcmp(w.row->has_data, id) == 0) {
+        a->has_container = true;
+        a->container_type = MU_CONTAINER_DOCKER;
+        mu_pairs_add(&a->parameters, "mount", "type=volume,source=data,target=/data");
     }
     if (needs != NULL && !w.row->has_no_depends_on) {
         mu_strings_add(&a->dependencies, needs);
@@ -415,6 +421,8 @@ static void other_releases_go_through(void **state)
          .is_behind_proxy = true, .stops_first = true},
         {"a maintenance page behind a proxy", PASSED, WATCH_S, "m",
          .is_behind_proxy = true},
+        {"a database loads its data behind its client", PASSED, WATCH_S, "e",
+         .is_behind_proxy = true, .has_data = "/p/web"},
         {"the database is down behind a proxy", PASSED, WATCH_S, "e", .db = "d",
          .is_behind_proxy = true},
         {"the old instances fail too behind a proxy", PASSED, WATCH_S, "e", .old = "gge",

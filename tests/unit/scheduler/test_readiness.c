@@ -444,7 +444,7 @@ static void a_good_change_needs_no_flag(void **state)
          .new_ports = {MAIN, METRICS}},
         {"server", "moved", {MAIN, METRICS}, .new_ports = {MOVED, METRICS}},
         {"server", "without metrics", {MAIN, METRICS}, .new_ports = {MAIN}},
-        {"server", "without metrics", {MAIN}, .new_ports = {MAIN}},
+        {"server", "without metrics", {MAIN}, .new_ports = {MAIN}, .dropped = METRICS},
         {"server",
          "without metrics",
          {MAIN, METRICS},
@@ -457,7 +457,7 @@ static void a_good_change_needs_no_flag(void **state)
         {"hung", "hung 2", {MAIN}, .new_ports = {MAIN}},
         {"ephemeral", "hung", {0}, .new_ports = {0}},
         {"udp", "udp 2", {0}, .new_ports = {0}},
-        {"undeclared", "undeclared 2", {0}, .new_ports = {0}},
+        {"undeclared", "undeclared 2", {0}, .new_ports = {0}, .dropped = 4000},
     };
     for (unsigned n = 0; n < SHAPES * MU_COUNT_OF(rows); n++) {
         size_t i = n / SHAPES;

@@ -56,16 +56,6 @@ bool readiness_is_on_gateways(const struct mu_app *def, uint16_t port)
     return claim_on(def, port) == CLAIM_ON_GATEWAYS;
 }
 
-static bool has_tcp_port(const struct mu_app *def)
-{
-    for (size_t i = 0; i < plug_port_count(def); i++) {
-        if (tcp_port_at(def, i) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A worker may open any port for the time of one job. */
 void readiness_keep_telling(const struct mu_app *def, struct port_set *open)
 {
@@ -155,6 +145,30 @@ static uint16_t find_closed_successor(const struct readiness_facts *f)
     return 0;
 }
 
+static bool has_withdrawn_ports(const struct readiness_facts *f)
+{
+    for (size_t i = 0; i < f->former->count; i++) {
+        uint16_t port = f->former->v[i];
+        if (claim_on(f->def, port) >= claim_on(f->former_def, port)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A former port that no version has declared, as behind a proxy whose image has the
+ * address. It may be a debugger's port just as well, so it gets only a warning. */
+static uint16_t find_closed_undeclared(const struct readiness_facts *f)
+{
+    for (size_t i = 0; f->is_release && !f->is_blind && i < f->former->count; i++) {
+        uint16_t port = f->former->v[i];
+        if (!port_set_has(f->open, port) && claim_on(f->former_def, port) == CLAIM_NONE) {
+            return port;
+        }
+    }
+    return 0;
+}
+
 /* ---- the rule ---- */
 
 static struct readiness after_grace(bool is_over, uint16_t port)
@@ -168,7 +182,8 @@ static struct readiness judge_deaf(const struct readiness_facts *f, uint16_t clo
     if (closed == 0 && f->is_blind) {
         return (struct readiness){READINESS_READY, 0};
     }
-    bool is_no_server = has_tcp_port(f->former_def) && !has_tcp_port(f->def);
+    bool is_no_server =
+        closed == 0 && has_withdrawn_ports(f) && find_new_port(f, false) == 0;
     uint16_t named = closed != 0 ? closed : f->former->v[0];
     if (f->allows_fewer_ports || is_no_server || (closed == 0 && f->has_served)) {
         return after_grace(f->running_ms >= READINESS_PATIENCE_MS, named);
@@ -192,8 +207,10 @@ struct readiness readiness_judge(const struct readiness_facts *f)
         return judge_deaf(f, closed);
     }
     if (closed == 0) {
-        closed = f->listening_ms < READINESS_GRACE_MS ? find_closed_successor(f) : 0;
-        return after_grace(closed == 0, closed);
+        bool is_early = f->listening_ms < READINESS_GRACE_MS;
+        closed = is_early ? find_closed_successor(f) : 0;
+        closed = closed != 0 ? closed : find_closed_undeclared(f);
+        return after_grace(closed == 0 || !is_early, closed);
     }
     if (!(f->is_covered || f->has_old_peers) || f->allows_fewer_ports) {
         return after_grace(f->listening_ms >= READINESS_GRACE_MS, closed);
