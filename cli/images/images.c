@@ -23,6 +23,7 @@
 #include "cli/session.h"
 #include "containers/images/built.h"
 #include "containers/images/pushed.h"
+#include "containers/images/repo_digests.h"
 
 int cli_images_list(struct cli_session *s, json_t **out)
 {
@@ -334,18 +335,34 @@ static const char *digits_of_id(const json_t *image)
     return colon != NULL ? colon + 1 : id;
 }
 
+/* Only a digest of the tag's own repository counts. An engine that has pulled the pushed
+ * copy also lists a digest of the cluster's store. */
+static bool is_published_as(const json_t *image, const char *tag)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(image, "digests"), i, entry) {
+        if (plug_repo_digest(json_string_value(entry), tag) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `is_deployed`: the stored definition names the image. It is then replaced only if it
  * cannot start again, so that neither a new native host nor an outage of the registry
  * restarts a service. */
-static bool
-must_push(const struct cli_found_image *found, const json_t *local, bool is_deployed)
+static bool must_push(const struct cli_found_image *found,
+                      const json_t *local,
+                      const char *tag,
+                      bool is_deployed)
 {
     if (found->facts != NULL) {
         return !is_deployed &&
                strcmp(digits_of_id(found->facts), digits_of_id(local)) == 0;
     }
     /* containerd's store also has digests for images that no registry has. */
-    bool is_unpublished = json_array_size(json_object_get(local, "digests")) == 0;
+    bool is_unpublished = !is_published_as(local, tag);
     return is_deployed ? found->is_refused && is_unpublished
                        : found->is_refused || is_unpublished;
 }
@@ -359,7 +376,7 @@ int cli_images_adopt(struct cli_session *s,
     const char *tag = cli_text(wish, "local");
     *out = NULL;
     if (strchr(tag, '@') != NULL ||
-        (found->facts != NULL && (json_object_get(found->facts, "digests") != NULL ||
+        (found->facts != NULL && (is_published_as(found->facts, tag) ||
                                   json_object_get(found->facts, "id") == NULL))) {
         return CLI_DONE;
     }
@@ -378,7 +395,7 @@ int cli_images_adopt(struct cli_session *s,
     mu_auto_free char *stored = NULL;
     int status = choice.local != NULL ? cli_images_stored(s, wish, &stored) : CLI_DONE;
     if (status != CLI_DONE || choice.local == NULL ||
-        !must_push(found, choice.local, strcmp(stored, tag) == 0)) {
+        !must_push(found, choice.local, tag, strcmp(stored, tag) == 0)) {
         return status;
     }
     if (!plug_image_is_pushed(stored)) {

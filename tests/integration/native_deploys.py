@@ -76,6 +76,13 @@ def a_mixed_cluster_gets_the_image_of_a_shared_engine():
         deploy(s, "compose up -d", {"old": service, "new": {**service, "deploy": {"placement": {"constraints": ["node.hostname == native"]}}}})
         wait(lambda: [task["host"] for task in c.running("shop/new")] == ["native"], "the new service runs on the native host", 60)
         check(s.image("new").startswith(PUSHED) and s.image("old") == image, "only the new service gets a pushed image", s.image("new"), s.image("old"))
+        both = {"old": service, "new": {**service, "deploy": {"placement": {"constraints": ["node.hostname == native"]}}},
+                "near": {**service, "deploy": {"placement": {"constraints": ["node.hostname != native"]}}}}
+        deploy(s, "compose up -d", both)
+        c.wait_running("shop/near", 1)
+        check(PUSHED in docker("image", "inspect", "-f", "{{.RepoDigests}}", image), "the client's engine has pulled the pushed copy")
+        c.wait_quiet()
+        deploy(s, "compose up -d", both, says="Nothing to change")
 
 
 if __name__ == "__main__":
