@@ -284,6 +284,26 @@ static void forbid_drops_times_into_one_row_also_behind_an_unreachable_host(void
     assert_int_equal(offer(w, 8), 1);
 }
 
+static void forbid_drops_a_run_that_waits_for_a_removed_docker_setting(void **state)
+{
+    struct world *w = *state;
+    struct job *job = job_every_minute("a", JOB_FORBID);
+    struct mu_app *task = mu_app_clone(job->task);
+    task->container_type = MU_CONTAINER_DOCKER;
+    mu_pairs_add(&task->parameters, "log-driver", "journald");
+    mu_app_unref(job->task);
+    job->task = task;
+    job->schedule.starting_deadline_ms = 15 * MINUTE;
+    assert_int_equal(put(w, job), 0);
+    pass_time(w, 30 * SECOND + MINUTE);
+    assert_int_equal(job_row_of(w, "a").missed_count, 1);
+    assert_int_equal(put(w, job_every_minute("a", JOB_FORBID)), 0);
+    pass_time(w, MINUTE);
+    assert_int_equal(offer(w, 8), 1);
+    assert_int_not_equal(last_task(w)->container.type, MU_CONTAINER_DOCKER);
+    assert_int_equal(job_row_of(w, "a").active_count, 1);
+}
+
 static void forbid_hears_of_a_run_that_has_ended_during_the_failover(void **state)
 {
     struct world *w = *state;
@@ -740,6 +760,7 @@ int run_schedule_tests(void)
         WORLD_TEST(the_numbers_of_a_quota_are_stored_apart_from_the_reason),
         WORLD_TEST(a_run_that_cannot_start_in_time_is_missed),
         WORLD_TEST(forbid_drops_times_into_one_row_also_behind_an_unreachable_host),
+        WORLD_TEST(forbid_drops_a_run_that_waits_for_a_removed_docker_setting),
         WORLD_TEST(forbid_hears_of_a_run_that_has_ended_during_the_failover),
         WORLD_TEST(replace_waits_for_the_end_of_the_old_run),
         WORLD_TEST(a_due_time_beyond_the_limit_of_active_runs_is_missed),

@@ -5,6 +5,7 @@
 
 #include <muster/log.h>
 
+#include "apps/app_engine.h"
 #include "machine/attempts.h"
 #include "machine/effects.h"
 #include "machine/runs.h"
@@ -122,6 +123,27 @@ static enum job_good find_last_good(const struct jobs_machine *m,
                                 : JOB_GOOD_IS_STORED;
 }
 
+static bool def_needs_engine(const struct job *def)
+{
+    return plug_app_is_docker(def->task) && plug_app_needs_engine(def->task, NULL);
+}
+
+/* A run keeps its definition. If that needs Docker, the run may never get a host, and
+ * under FORBID it would block the runs of `next`, in which the user has fixed that. */
+static void
+end_stranded_runs(struct jobs_machine *m, struct jobs_entry *e, const struct job *next)
+{
+    mu_list_each_safe (struct jobs_run, r, &e->active, link) {
+        if (r->live->phase == JOBS_WAITS_OFFER && r->rec.cause != JOB_BY_RELEASE &&
+            def_needs_engine(r->live->def) && !def_needs_engine(next)) {
+            jobs_store_cut(m);
+            jobs_attempt_stop(m, r, JOBS_STOP_REPLACED,
+                              "The run has waited for a host with Docker. A run of the "
+                              "new definition, which needs none, has replaced it.");
+        }
+    }
+}
+
 static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_ms)
 {
     char id[JOB_RUN_ID_LEN + 1];
@@ -131,7 +153,11 @@ static void start_due(struct jobs_machine *m, struct jobs_entry *e, int64_t due_
                  "The release that adds or enables this schedule had not succeeded yet.");
         return;
     }
-    uint32_t overlap = (earlier != NULL ? earlier : e->def)->schedule.overlap;
+    const struct job *def = earlier != NULL ? earlier : e->def;
+    uint32_t overlap = def->schedule.overlap;
+    if (overlap == JOB_FORBID) {
+        end_stranded_runs(m, e, def);
+    }
     jobs_run_make_due_id(m, e, due_ms, id);
     if (overlap == JOB_REPLACE && e->active_count > 0) {
         mu_auto_free char *reason = mu_xasprintf("Run %s has replaced this run.", id);
