@@ -96,6 +96,21 @@ static bool meets_constraints(const struct match_request *in,
     return true;
 }
 
+void runtime_note_engine(void *engines, const void *row)
+{
+    struct runtime_engines *e = engines;
+    const struct plug_engine_host_row *h = row;
+    const struct match_request in = {.app = e->app};
+    if (!can_have_volumes(e->app, h) || !meets_constraints(&in, h, 0)) {
+        return;
+    }
+    if (e->hostname != NULL && strcmp(e->hostname, h->hostname) == 0) {
+        e->has_named_host = true;
+    } else {
+        e->has_other_host = true;
+    }
+}
+
 struct engine_search {
     const struct match_request *in;
     bool is_found;

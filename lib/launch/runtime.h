@@ -13,6 +13,15 @@
 /* Return true if the host's runtime cannot start the app or must leave it to others. Then
  * out->text says why, and out->yields and out->needs_engine tell the cases apart. */
 bool runtime_bars(const struct match_request *in, struct match_result *out);
+/* The hosts with an engine, present or away, that meet the constraints of `app` and can
+ * have its volumes. */
+struct runtime_engines {
+    const struct mu_app *app;
+    const char *hostname; /* may be NULL */
+    bool has_named_host, has_other_host;
+};
+/* The callback for PLUG_Q_ENGINE_HOSTS that fills a struct runtime_engines. */
+void runtime_note_engine(void *engines, const void *row);
 /* Append what runtime_bars() reads of the app, for match_put_key(). */
 void runtime_put_key(const struct mu_app *app, struct mu_buf *out);
 

@@ -28,6 +28,7 @@
 #include "base/vec.h"
 #include "jobs/calls.h"
 #include "launch/network.h"
+#include "launch/runtime.h"
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
@@ -36,6 +37,7 @@
 #include "task_loader.h"
 #include "views/free_space.h"
 #include "views/host_memory.h"
+#include "views/runtimes.h"
 
 /* The array of effects is kept for the next step if its capacity is at most this number.
  * That is enough for the launches of one offer. */
@@ -338,6 +340,24 @@ static void on_queried_job(void *arg, const struct job_row *row)
           &(struct plug_job_row){.id = job->id, .like = job->like, .task = job->task});
 }
 
+struct engine_job_query {
+    const struct mu_framework_core *core;
+    const char *hostname;
+    struct job_query matches;
+};
+
+static void on_job_of_engine(void *arg, const struct job_row *row)
+{
+    struct engine_job_query *q = arg;
+    struct runtime_engines engines = {.app = row->job->task, .hostname = q->hostname};
+    /* After an error, no host counts. */
+    (void)q->core->query_master(q->core, PLUG_Q_ENGINE_HOSTS, NULL, runtime_note_engine,
+                                &engines);
+    if (engines.has_named_host && !engines.has_other_host) {
+        on_queried_job(&q->matches, row);
+    }
+}
+
 static int query_job(struct scheduler_driver *r, const char *id, mu_row_cb cb, void *arg)
 {
     void *instance;
@@ -345,6 +365,11 @@ static int query_job(struct scheduler_driver *r, const char *id, mu_row_cb cb, v
     struct job_query q = {cb, arg};
     if (calls == NULL) {
         return MU_E_UNSUPPORTED;
+    }
+    size_t len = strlen(PLUG_JOBS_OF_ENGINE);
+    if (id != NULL && strncmp(id, PLUG_JOBS_OF_ENGINE, len) == 0) {
+        struct engine_job_query of_engine = {r->core, id + len, q};
+        return calls->jobs(instance, NULL, SIZE_MAX, on_job_of_engine, &of_engine);
     }
     return id != NULL ? calls->job(instance, id, on_queried_job, &q)
                       : calls->jobs(instance, NULL, SIZE_MAX, on_queried_job, &q);

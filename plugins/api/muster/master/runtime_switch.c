@@ -14,12 +14,10 @@
 #include "master/leader.h"
 #include "peers/refusal.h"
 #include "requests/answers.h"
-#include "views/runtimes.h"
 
 struct switch_check {
     const char *agent_id;
     char *hostname;
-    bool has_other_engine;
     struct mu_jw *w;
     struct mu_strings apps; /* those with a task or a volume on the host */
     struct mu_pairs tasks; /* an app's or task's id -> its setting that needs an engine */
@@ -109,30 +107,10 @@ static void note_borrower(void *arg, const void *row)
     }
 }
 
-static bool names_host(const struct switch_check *c, const struct mu_app *app)
+static void check_job(struct switch_check *c, const struct plug_job_row *job)
 {
-    for (size_t i = 0; i < app->constraint_count; i++) {
-        const struct mu_constraint *one = &app->constraints[i];
-        if (one->op != MU_OP_UNLIKE && plug_same_text(one->value, c->hostname)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Between its runs, a job is on no host. It cannot follow if it is tied to this one, or
- * if the last engine goes. */
-static bool needs_this_engine(const struct switch_check *c, const struct mu_app *task)
-{
-    return !c->has_other_engine || borrows_from_host(c, task) || names_host(c, task);
-}
-
-static void check_job(void *arg, const void *row)
-{
-    struct switch_check *c = arg;
-    const struct plug_job_row *job = row;
     MU_AUTO_BUF(setting, 4096);
-    if (!plug_app_is_docker(job->task) || !needs_this_engine(c, job->task)) {
+    if (!plug_app_is_docker(job->task)) {
         return;
     }
     if (plug_app_needs_engine(job->task, &setting)) {
@@ -143,18 +121,29 @@ static void check_job(void *arg, const void *row)
     }
 }
 
+/* Between its runs, a job is on no host. It cannot follow if it shares a volume of this
+ * host, or if its constraints allow no other engine. */
+static void check_borrowing_job(void *arg, const void *row)
+{
+    const struct plug_job_row *job = row;
+    if (borrows_from_host(arg, job->task)) {
+        check_job(arg, job);
+    }
+}
+
+static void check_job_of_engine(void *arg, const void *row)
+{
+    const struct plug_job_row *job = row;
+    if (!borrows_from_host(arg, job->task)) {
+        check_job(arg, job);
+    }
+}
+
 static void note_agent(void *arg, const void *row)
 {
     struct switch_check *c = arg;
     free(c->hostname);
     c->hostname = plug_strdup(((const struct mu_agent_row *)row)->hostname);
-}
-
-static void note_engine(void *arg, const void *row)
-{
-    struct switch_check *c = arg;
-    const struct plug_engine_host_row *h = row;
-    c->has_other_engine = c->has_other_engine || strcmp(h->hostname, c->hostname) != 0;
 }
 
 void mst_on_runtime_switch(void *arg,
@@ -181,8 +170,10 @@ void mst_on_runtime_switch(void *arg,
     for (size_t i = 0; rc >= 0 && i < c.apps.count; i++) {
         rc = core->query(core, MU_Q_APPS, c.apps.v[i], check_app, &c);
     }
-    rc = rc < 0 ? rc : core->query(core, PLUG_Q_ENGINE_HOSTS, NULL, note_engine, &c);
-    rc = rc < 0 ? rc : core->query(core, PLUG_Q_JOB, NULL, check_job, &c);
+    char *key = plug_format(PLUG_JOBS_OF_ENGINE "%s", c.hostname);
+    rc = rc < 0 ? rc : core->query(core, PLUG_Q_JOB, NULL, check_borrowing_job, &c);
+    rc = rc < 0 ? rc : core->query(core, PLUG_Q_JOB, key, check_job_of_engine, &c);
+    free(key);
     for (size_t i = 0; i < c.tasks.count; i++) {
         write_obstacle(&o.w, c.tasks.v[i].key, "setting", c.tasks.v[i].value);
     }

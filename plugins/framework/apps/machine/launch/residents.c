@@ -8,9 +8,12 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/app_engine.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "jobs/calls.h"
+#include "launch/runtime.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/homes/holders.h"
@@ -25,6 +28,7 @@
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
 #include "machine/roles.h"
+#include "views/runtimes.h"
 
 static bool is_empty(const struct sched_home *h)
 {
@@ -158,6 +162,53 @@ static bool suits_borrowers(const struct scheduler *s,
     return true;
 }
 
+struct engine_job_search {
+    const char *lender, *host;
+    struct match_result *out;
+    bool is_found;
+};
+
+static void on_borrowing_job(void *arg, const struct job_row *row)
+{
+    struct engine_job_search *x = arg;
+    const struct mu_app *task = row->job->task;
+    MU_AUTO_BUF(setting, 4096);
+    if (x->is_found || !plug_borrows_from(task, x->lender, NULL) ||
+        !plug_app_is_docker(task) || !plug_app_needs_engine(task, &setting)) {
+        return;
+    }
+    x->is_found = true;
+    *x->out = (struct match_result){.reason = MATCH_CONSTRAINT, .needs_engine = true};
+    (void)snprintf(x->out->text, sizeof(x->out->text),
+                   "the job %.80s shares the volume: %.160s needs Docker, and %.60s is a "
+                   "native host",
+                   row->job->id, mu_buf_str(&setting), x->host);
+}
+
+/* Like suits_borrowers(), for jobs. But a job must not keep the lender from starting at
+ * all, so it only counts if the lender may use a host with an engine. */
+static bool suits_borrowing_jobs(const struct scheduler *s,
+                                 const struct mu_app *lender,
+                                 const struct mu_offer *agent,
+                                 struct match_result *out)
+{
+    if ((agent->runtimes & MU_RUNTIME_NATIVE) == 0 || s->cfg.find_jobs == NULL ||
+        s->cfg.query_master == NULL) {
+        return true;
+    }
+    void *instance = NULL;
+    const struct job_calls *calls = s->cfg.find_jobs(s->cfg.explain_arg, &instance);
+    struct runtime_engines engines = {.app = lender};
+    struct engine_job_search x = {lender->id, agent->hostname, out, false};
+    /* After an error of either view, the volume may go anywhere. */
+    (void)s->cfg.query_master(s->cfg.explain_arg, PLUG_Q_ENGINE_HOSTS, NULL,
+                              runtime_note_engine, &engines);
+    if (calls != NULL && engines.has_other_host) {
+        (void)calls->jobs(instance, NULL, SIZE_MAX, on_borrowing_job, &x);
+    }
+    return !x.is_found;
+}
+
 enum resident_answer resident_make_new(struct scheduler *s,
                                        const struct sched_app *a,
                                        struct sched_offer *o,
@@ -175,7 +226,8 @@ enum resident_answer resident_make_new(struct scheduler *s,
         out->reason = MATCH_RESERVATION;
         return RESIDENT_REFUSED;
     }
-    if (!suits_borrowers(s, a->id, &o->offer, out)) {
+    if (!suits_borrowers(s, a->id, &o->offer, out) ||
+        (anchor == NULL && !suits_borrowing_jobs(s, in->app, &o->offer, out))) {
         return RESIDENT_REFUSED;
     }
     struct match_request request = *in;
