@@ -59,7 +59,8 @@ static void print_diff_text(struct cli_applying *a, bool has_same_files)
         cli_say(s, "Nothing to change.");
     }
     cli_review_print_unlisted(a);
-    (void)cli_losses_check(s, &a->sources.stack, a->diff); /* a diff only warns */
+    /* A diff only warns. */
+    (void)cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
     (void)cli_counted_ports_check(s, a->sources.stack.group);
     (void)cli_gateways_check(s, a->sources.stack.group);
 }

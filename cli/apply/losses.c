@@ -123,9 +123,9 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
         return CLI_FAILED;
     }
     if (cli_is(hazard, "kind", "needsDocker")) {
-        cli_error(s,
-                  "Nothing is changed, because %s would stop until its host has Docker.",
-                  cli_text(hazard, "app"));
+        cli_error(
+            s, "Nothing is changed, because %s would not run until its host has Docker.",
+            cli_text(hazard, json_object_get(hazard, "job") != NULL ? "job" : "app"));
         cli_hint(s, "If that is intended, add --allow-docker-only.");
         return CLI_FAILED;
     }
@@ -139,7 +139,8 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
 
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
-                     const json_t *diff)
+                     const json_t *diff,
+                     const json_t *job_diff)
 {
     warn_of_empty_volumes(s, stack);
     json_auto_t *hazards = json_array();
@@ -149,6 +150,7 @@ int cli_losses_check(struct cli_session *s,
     if (status != CLI_DONE) {
         return status;
     }
+    (void)json_array_extend(hazards, json_object_get(job_diff, "hazards"));
     size_t i;
     const json_t *hazard, *obstacle = NULL;
     json_array_foreach (hazards, i, hazard) {

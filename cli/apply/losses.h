@@ -6,9 +6,11 @@
 #include "cli/compose/compose.h"
 
 /* Print the warnings, and return the exit status: `muster apply` fails if data would be
- * lost, unless it has --force. `diff` is the answer to the dry run. */
+ * lost, unless it has --force. The diffs are the responses to the dry runs, and
+ * `job_diff` may be NULL. */
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
-                     const json_t *diff);
+                     const json_t *diff,
+                     const json_t *job_diff);
 
 #endif

@@ -82,7 +82,7 @@ int cli_review_plan(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
-    return cli_losses_check(s, &a->sources.stack, a->diff);
+    return cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
 }
 
 /* A paused release gives way to a fix, but only the master knows whether this is one.

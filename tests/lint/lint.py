@@ -169,7 +169,7 @@ ARROWS = {
     "plugins/extension/projects": f"locked {PURE} common codec definitions jobs records jansson.h",
     "plugins/extension/usage": f"locked {PURE} system",
 
-    "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",
+    "plugins/api/jobs": f"locked {PURE} common definitions cron jobs launch",
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h protobuf-c/",
 }

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "batch/codec_job_batch.h"
+#include "batch/engines.h"
 #include "changes.h"
 #include "definitions/changes/codec_shown.h"
 #include "rights.h"
@@ -23,6 +24,7 @@ static void destroy_batch(struct jap_batch *b)
         struct jap_item *item = &b->items.v[i];
         free(item->id);
         free(item->path);
+        free(item->hazard);
         job_unref(item->given);
         job_unref(item->stored);
         job_unref(item->compared);
@@ -350,6 +352,7 @@ static void continue_batch(struct jap_batch *b)
         }
     }
     if (check_batch(b)) {
+        jap_find_stranded(b);
         submit_batch(b);
     } else {
         destroy_batch(b);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "apps/app_secrets.h"
+#include "apps/applying/guards.h"
 #include "base/alloc.h"
 #include "changes.h"
 #include "definitions/app_id.h"
@@ -282,6 +283,24 @@ static void write_batch_token(struct mu_jw *w, const struct jap_batch *b)
     mu_jw_kv_string(w, "token", text);
 }
 
+/* The same form as in the plan for apps, so that clients check both in one way. */
+static void write_batch_hazards(struct mu_jw *w, const struct jap_batch *b)
+{
+    plug_kv_array(w, "hazards");
+    for (size_t i = 0; i < b->given_count; i++) {
+        const struct jap_item *item = &b->items.v[i];
+        if (item->hazard != NULL) {
+            mu_jw_object_begin(w);
+            mu_jw_kv_string(w, "kind", plug_hazard_of_kind(MU_HAZARD_NEEDS_DOCKER)->code);
+            mu_jw_kv_string(w, "job", item->id);
+            mu_jw_kv_string(w, "message", item->hazard);
+            mu_jw_kv_bool(w, "needsForce", item->needs_force);
+            mu_jw_object_end(w);
+        }
+    }
+    mu_jw_array_end(w);
+}
+
 void jap_batch_write(const struct jap_batch *b, struct mu_jw *w)
 {
     struct mrt_shown shown = {0};
@@ -295,6 +314,7 @@ void jap_batch_write(const struct jap_batch *b, struct mu_jw *w)
     }
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "changed", changes);
+    write_batch_hazards(w, b);
     plug_kv_array(w, "warnings");
     for (size_t i = 0; i < b->given_count; i++) {
         const struct jap_item *item = &b->items.v[i];

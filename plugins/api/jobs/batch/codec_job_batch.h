@@ -25,6 +25,8 @@ struct jap_item {
     size_t index;
     char *path;
     struct mu_strings warnings;
+    char *hazard; /* why no host could run `given`; NULL: none is known */
+    bool needs_force;
 };
 
 struct jap_batch {

@@ -402,15 +402,14 @@ static bool check_tokens(struct submission *s)
 }
 
 /* The scheduler would refuse these only after the jobs and secrets have changed. */
-static bool check_hazards(struct submission *s)
+static bool check_hazards(struct submission *s, const json_t *plan)
 {
     size_t i;
     const json_t *hazard;
-    json_array_foreach (json_object_get(s->app_plan, "hazards"), i, hazard) {
+    json_array_foreach (json_object_get(plan, "hazards"), i, hazard) {
         const char *code = plug_text(hazard, "kind"), *guard = plug_hazard_guard(code);
         if (json_is_true(json_object_get(hazard, "needsForce")) &&
-            (s->request.allowed & plug_guard_parse(guard)) == 0 &&
-            plan_changes(s->app_plan)) {
+            (s->request.allowed & plug_guard_parse(guard)) == 0 && plan_changes(plan)) {
             mu_auto_free char *text =
                 mu_xasprintf("%s Add allow=%s or force=true to go on.",
                              plug_text(hazard, "message"), guard);
@@ -629,7 +628,8 @@ static bool send_next_plan(struct submission *s)
 static bool may_go_ahead(struct submission *s)
 {
     return s->status == 0 && check_absent_jobs(s) && check_tokens(s) &&
-           check_origins(s) && !s->request.is_dry && check_hazards(s);
+           check_origins(s) && !s->request.is_dry && check_hazards(s, s->app_plan) &&
+           check_hazards(s, s->job_plan);
 }
 
 static void continue_submission(struct submission *s)

@@ -944,6 +944,12 @@ export interface RunList {
 export interface AppliedJobs {
   changed: boolean; // Whether the request changes anything.
   token: string; // Identifies the state that the request was compared with. Used for `expect`.
+  hazards?: {
+    kind: "needsDocker"; // Type of the risk.
+    job: string; // Job ID.
+    message: string; // Explanation of the risk.
+    needsForce: boolean; // A release with this job is refused without `allow=docker-only`. This route does not refuse it.
+  }[]; // The changed jobs that no host could run.
   warnings: {
     id: string; // Job ID.
     message: string; // Text of the warning.
