@@ -344,6 +344,10 @@ static void say_why(struct cli_session *s, const json_t *row)
     } else {
         say_sentences(s, "Waits for", json_object_get(row, "waiting"));
     }
+    const char *setting = cli_text(row, "needs_docker");
+    if (setting[0] != '\0') {
+        cli_say(s, "%-10s No native hosts, because %s needs Docker.", "Hosts", setting);
+    }
 }
 
 static void say_failed_release(struct cli_session *s, const json_t *failure)
@@ -594,10 +598,11 @@ int cli_app_why(struct cli_session *s)
     const char *state = cli_text(row, "status");
     if (s->wants_json) {
         /* "O*" leaves out a member that an older master does not have. */
-        cli_print_json(s, json_pack("{s:s, s:s, s:s, s:O*, s:O*, s:O*}", "id", id,
+        cli_print_json(s, json_pack("{s:s, s:s, s:s, s:O*, s:O*, s:O*, s:O*}", "id", id,
                                     "status", state, "why", cli_text(row, "why"),
                                     "waiting", waiting, "failures", failures, "fields",
-                                    json_object_get(row, "fields")));
+                                    json_object_get(row, "fields"), "needs_docker",
+                                    json_object_get(row, "needs_docker")));
     } else {
         int running = (int)cli_integer(row, "running");
         int wanted = (int)cli_integer(row, "instances");

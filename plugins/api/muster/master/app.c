@@ -8,6 +8,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "apps/app_engine.h"
 #include "apps/app_of_task.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
@@ -371,6 +372,27 @@ static void write_outage(struct writer *wr, const struct mst_app_facts *f)
     mst_outages_release(&outages);
 }
 
+static void note_native_host(void *arg, const void *row)
+{
+    bool *has_native = arg;
+    *has_native |=
+        (((const struct mu_agent_row *)row)->runtimes & MU_RUNTIME_NATIVE) != 0;
+}
+
+/* An app that runs has no other reason that tells why native hosts stay empty. */
+static void write_engine_setting(struct mu_jw *w,
+                                 const struct mu_core *core,
+                                 const struct mu_app *app)
+{
+    MU_AUTO_BUF(setting, 4096);
+    bool has_native = false;
+    if (plug_app_is_docker(app) && plug_app_needs_engine(app, &setting) &&
+        core->query(core, MU_Q_AGENTS, NULL, note_native_host, &has_native) > 0 &&
+        has_native) {
+        mu_jw_kv_string(w, "needs_docker", mu_buf_str(&setting));
+    }
+}
+
 static void on_app(void *arg, const void *row)
 {
     struct writer *wr = arg;
@@ -387,6 +409,7 @@ static void on_app(void *arg, const void *row)
     mrt_whole_write(w, shown);
     mu_jw_object_end(w);
     mrt_compose_summary_write(w, shown);
+    write_engine_setting(w, wr->survey.m->core, shown);
     mst_write_images(w, r->app);
     mst_write_fields(w, wr->survey.m->host, r->app);
     plug_kv_array(w, "warnings");

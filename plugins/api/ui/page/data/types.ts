@@ -346,6 +346,7 @@ export interface AppList {
 
 export interface AppPage extends AppRow {
   outage_why?: string; // Explanation of `outage`.
+  needs_docker?: string; // The setting that keeps the app off native hosts. Only if the cluster has such a host.
   version_number: number; // Number of the current version.
   may_change?: boolean; // Whether you may change the app. Absent without authentication.
   definition: AppOrPod; // The current definition.

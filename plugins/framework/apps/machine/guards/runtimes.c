@@ -65,24 +65,50 @@ static bool begins_to_need_engine(const struct scheduler_change *c)
            !(plug_app_is_docker(c->from) && plug_app_needs_engine(c->from, NULL));
 }
 
+/* The caller frees the result. NULL: the change strands no instance. */
+static char *describe_stranded(const struct scheduler *s,
+                               const struct scheduler_change *c)
+{
+    struct match_result why;
+    if (!begins_to_need_engine(c) || !leaves_native_host(s, c->to, &why) ||
+        can_move(s, c)) {
+        return NULL;
+    }
+    return mu_xasprintf(
+        "An instance of %s could not be replaced: %s. Remove the setting, "
+        "or first run 'muster node switch HOST docker'.",
+        c->app_id, why.text);
+}
+
+/* The same for an app that is created or changed, and that native hosts will not take. */
+static char *describe_skipped(const struct scheduler_change *c)
+{
+    MU_AUTO_BUF(setting, 4096);
+    if (c->to == NULL || !plug_app_is_docker(c->to) ||
+        !plug_app_needs_engine(c->to, &setting) ||
+        (c->from != NULL && mu_app_same_config(c->from, c->to))) {
+        return NULL;
+    }
+    return mu_xasprintf("%s does not run on native hosts, because %s needs Docker.",
+                        c->app_id, mu_buf_str(&setting));
+}
+
 void runtimes_find_stranded(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; s->hosts.native_count > 0 && i < p->deployment->change_count;
          i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        struct match_result why;
-        if (!begins_to_need_engine(c) || !leaves_native_host(s, c->to, &why) ||
-            can_move(s, c)) {
-            continue;
+        mu_auto_free char *text = describe_stranded(s, c);
+        bool is_stranded = text != NULL;
+        if (!is_stranded) {
+            text = describe_skipped(c);
         }
-        mu_auto_free char *text = mu_xasprintf("An instance of %s could not be replaced: "
-                                               "%s. Remove the setting, or first run "
-                                               "'muster node switch HOST docker'.",
-                                               c->app_id, why.text);
-        hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_NEEDS_DOCKER,
-                                                     .needs_force = true,
-                                                     .app_id = c->app_id,
-                                                     .path = "",
-                                                     .text = text});
+        if (text != NULL) {
+            hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_NEEDS_DOCKER,
+                                                         .needs_force = is_stranded,
+                                                         .app_id = c->app_id,
+                                                         .path = "",
+                                                         .text = text});
+        }
     }
 }
