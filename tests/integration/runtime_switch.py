@@ -67,10 +67,7 @@ def docker_host():
 
 def a_mesos_host_yields_and_a_native_host_is_an_equal():
     with docker_host() as (c, engine, create):
-        port, = free_ports(1)
-        other = Process(["agent", f"--port={port}", f"--master=127.0.0.1:{c.port}", f"--work_dir={c.dir}/other", "--ip=127.0.0.1", "--hostname=other",
-                         f"--cgroups_root={c.dir.name}/other", "--resources=cpus:8;mem:4096;disk:1000", "--containerizers=mesos"], c.dir / "other.log")
-        c.processes.append(other.start())
+        other = add_agent(c, "other", "mesos")
         wait(lambda: node(c, "other").get("docker_tasks") == "fallback", "the second host runs Docker's tasks natively")
         create("pinned", constraints=[["hostname", "LIKE", "other"]])
         pinned = c.wait_running("pinned", 1)
@@ -99,6 +96,71 @@ def a_mesos_host_yields_and_a_native_host_is_an_equal():
         listed = json.loads(muster(c, "plugin", "list", "--json")[1])
         names = {p["hostname"]: [one["name"] for one in p.get("plugins", [])] for p in listed["masters"] + listed["agents"]}
         check("framework_apps" in names["127.0.0.1"] and "containerizer_mesos" in names["other"] and names["engine"] == [], "each process lists its plugins", names)
+
+
+def add_agent(c, host, containerizers):
+    port, = free_ports(1)
+    agent = Process(["agent", f"--port={port}", f"--master=127.0.0.1:{c.port}", f"--work_dir={c.dir}/{host}", "--ip=127.0.0.1", f"--hostname={host}",
+                     f"--cgroups_root={c.dir.name}/{host}", "--resources=cpus:8;mem:4096;disk:1000", f"--containerizers={containerizers}"], c.dir / f"{host}.log")
+    c.processes.append(agent.start())
+    wait(lambda: node(c, host).get("docker_tasks"), f"{host} has joined")
+    return agent
+
+
+def settings_that_need_docker_are_named_for_services_and_jobs():
+    with docker_host() as (c, _, create):
+        add_agent(c, "other", "native")
+        create("first", instances=0)
+        image = c.app("first")["container"]["docker"]["image"]
+        logged = {"logging": {"driver": "none"}}
+        cron = {"command": "true", "x-muster": {"schedule": "0 3 * * *"}}
+
+        def on(constraint):
+            return {"deploy": {"placement": {"constraints": [f"node.hostname {constraint}"]}}}
+
+        def up(name, services, *words):
+            common = {"image": image, "command": "sleep 1000", "network_mode": "none", "stop_grace_period": "0s", "x-muster": {"release": {"watchSeconds": 0}}}
+            (c.dir / "compose.yaml").write_text(json.dumps({"name": name, "volumes": {"data": {}}, "services": {key: {**common, **one} for key, one in services.items()}}))
+            return muster(c, "apply", "-f", f"{c.dir}/compose.yaml", "--network=private", *words)
+
+        services = {"web": logged, "db": {"volumes": ["data:/data"], **on("== other")}, "dump": {**cron, "volumes": ["data:/data"]}}
+        status, said = up("shop", services)
+        check(status == 0 and said.count("/shop/web does not run on native hosts") == 1, "a new service gets one note", said)
+        c.wait_quiet()
+        said = muster(c, "app", "why", "shop/web")[1]
+        check("log-driver=none" in said, "why names the setting of a service that runs", said)
+        services["dump"].update(logged)
+        status, said = up("shop", services)
+        check(status != 0 and "log-driver=none" in said and "--allow-docker-only" in said and "/shop/web does not" not in said, "a job with a volume on a native host is refused", said)
+        status, said = up("shop", services, "--allow-docker-only")
+        check(status == 0, "the flag accepts that", said)
+
+        # The host with Docker makes no offers, so the volume would otherwise go to the native host.
+        check(muster(c, "node", "drain", "engine", "--deadline=1s")[0] == 0, "the host with Docker is drained")
+        status, said = up("blog", {"db": {"volumes": ["data:/data"]}, "dump": services["dump"]}, "--detach")
+        wait(lambda: "blog.dump shares the volume" in muster(c, "app", "list")[1] + muster(c, "app", "why", "blog")[1], "the volume waits for a host with Docker", 20)
+        check(muster(c, "node", "undrain", "engine")[0] == 0, "the host takes tasks")
+        check(c.wait_running("blog/db", 1)[0]["host"] == "engine", "a new volume goes where its job can run", said)
+
+        second = add_agent(c, "second", "native")
+        become(c, second, "second", "docker")
+        status, said = up("night", {"tied": {**cron, **logged, **on("!= second")}, "free": {**cron, **logged}, "lost": {**cron, **logged, **on("== other")}})
+        check(status == 0 and "night.lost could not run" in said, "a new job without a host gets a warning", said)
+        said = muster(c, "node", "switch", "engine", "native", "--dry-run")[1]
+        check("night.tied cannot follow" in said and "night.free" not in said, "the switch names the job that has no other engine", said)
+
+
+def a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks():
+    with Cluster(two_processes=True) as c:
+        for name in "lower", "upper", "work", "layered":
+            (c.dir / name).mkdir()
+        subprocess.run(["mount", "-t", "overlay", "overlay", "-o", "lowerdir=lower,upperdir=upper,workdir=work", "layered"], cwd=c.dir, check=True)
+        try:
+            agent = add_agent(c, "layered", "native")
+            check(node(c, "layered")["docker_tasks"] == "none" and "not on overlayfs" in agent.log.read_text(), "the agent starts, and says why it takes none", node(c, "layered"))
+            agent.stop()
+        finally:
+            subprocess.run(["umount", "--lazy", c.dir / "layered"], check=True)
 
 
 def a_host_switches_in_both_directions_with_its_volume():
@@ -160,4 +222,5 @@ def a_host_switches_in_both_directions_with_its_volume():
 
 
 if __name__ == "__main__":
-    cluster.main(a_mesos_host_yields_and_a_native_host_is_an_equal, a_host_switches_in_both_directions_with_its_volume)
+    cluster.main(a_mesos_host_yields_and_a_native_host_is_an_equal, settings_that_need_docker_are_named_for_services_and_jobs,
+                 a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks, a_host_switches_in_both_directions_with_its_volume)

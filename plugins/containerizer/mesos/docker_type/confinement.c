@@ -3,7 +3,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/bpf.h>
+#include <linux/magic.h>
 #include <pthread.h>
+#include <sys/statfs.h>
 #include <sys/utsname.h>
 
 #include "apparmor.h"
@@ -58,6 +60,16 @@ static bool can_filter_calls(void)
     return syscall(SYS_seccomp, SET_MODE_FILTER, 0, NULL) < 0 && errno == EFAULT;
 }
 
+/* Only the types that the kernel always refuses are listed, so that no host that works is
+ * excluded. A launch reports the others. */
+static bool can_hold_upper_layers(const char *dir)
+{
+    struct statfs fs;
+    return dir == NULL || statfs(dir, &fs) < 0 ||
+           (fs.f_type != OVERLAYFS_SUPER_MAGIC && fs.f_type != NFS_SUPER_MAGIC &&
+            fs.f_type != ECRYPTFS_SUPER_MAGIC);
+}
+
 static const char *find_obstacle(const struct nat_instance *n)
 {
     if (!n->has_namespaces) {
@@ -72,6 +84,9 @@ static const char *find_obstacle(const struct nat_instance *n)
     /* Docker also runs without the controllers for CPU and memory, with a warning. */
     if (!can_restrict_devices(&n->layout)) {
         return "cgroups that restrict devices";
+    }
+    if (!can_hold_upper_layers(n->root)) {
+        return "a --work_dir on ext4 or XFS, and not on overlayfs, NFS or eCryptfs";
     }
     return nat_spawn_can_seal() ? NULL : "the sysctl vm.memfd_noexec below 2";
 }

@@ -13,7 +13,7 @@ struct nat_confinement;
 /* Call this function on the loop thread, when the instance knows its cgroups. */
 struct nat_confinement *nat_confinement_create(const struct nat_instance *n);
 void nat_confinement_destroy(struct nat_confinement *c); /* accepts NULL */
-/* Return what the host lacks to confine such tasks, as a phrase, or NULL. Loop thread. */
+/* Return what the host lacks to run such tasks, as a phrase, or NULL. Loop thread. */
 const char *nat_confinement_obstacle(struct nat_confinement *c);
 /* Set rights->confine. Blocks. */
 MU_NODISCARD int nat_confinement_find(struct nat_confinement *c,
