@@ -521,6 +521,32 @@ static void only_force_parts_a_borrower_from_its_other_volumes(void **state)
     world_close(&w);
 }
 
+static void a_borrower_that_does_not_fit_is_named_within_its_project(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"/shop/web", "/shop/web shares the volumes"},
+                                           {"/other/web", "an app that shares"}};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world w;
+        (void)begin(&w, APP);
+        struct mu_app *lender = db(APP), *user = make_app(cases[i][0], 1);
+        mu_text_set(&lender->id, "/shop/db");
+        mu_pairs_add(&user->borrows, "lent", "/shop/db data");
+        make_service(user);
+        user->mem_milli = 1000000000;
+        put_ok(&w, lender);
+        (void)world_put(&w, user);
+        world_run(&w);
+        const char *ids[] = {"/shop/db", "", ""};
+        const struct mu_command_request c = {
+            .type = MU_CMD_HOME_PLACE, .ids = ids, .id_count = 3};
+        const char *text = world_reply(&w, submit(&w, c))->text;
+        assert_says(text, cases[i][1]);
+        assert_int_equal(strstr(text, "mem") != NULL, i == 0);
+        world_close(&w);
+    }
+}
+
 static void no_volume_is_left_behind(void **state)
 {
     (void)state;
@@ -686,6 +712,7 @@ int main(void)
         cmocka_unit_test(a_home_with_backups_gets_a_number_and_keeps_it),
         cmocka_unit_test(a_place_counts_the_replaced_home_as_free),
         cmocka_unit_test(only_force_parts_a_borrower_from_its_other_volumes),
+        cmocka_unit_test(a_borrower_that_does_not_fit_is_named_within_its_project),
         cmocka_unit_test(no_volume_is_left_behind),
         cmocka_unit_test(a_host_that_a_constraint_rules_out_is_reported),
         cmocka_unit_test(a_change_of_backup_restarts_nothing),

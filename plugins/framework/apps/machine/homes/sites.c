@@ -1,10 +1,12 @@
-/* See sites.h. The texts name no borrower, because the user may not be allowed to see it.
- */
+/* See sites.h. The texts name a borrower only if it is a service of the same Compose
+ * project, because the user may not be allowed to see other apps. */
 #include "machine/homes/sites.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose_service.h"
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
@@ -29,6 +31,7 @@ struct site_search {
     int64_t best_mem_milli;
     struct mu_buf *why;
     size_t refusals;
+    char misfit[MU_APP_ID_MAX + MATCH_TEXT_MAX + 100]; /* of describe_misfit() */
 };
 
 /* ---- the app ---- */
@@ -126,6 +129,23 @@ static bool would_be_apart(const struct site_search *x,
     return would;
 }
 
+/* The result is valid until the next call. */
+static const char *
+describe_misfit(struct site_search *x, const struct mu_app *user, const char *reason)
+{
+    size_t len = (size_t)(strrchr(user->id, '/') - user->id) + 1;
+    if (reason[0] == '\0' || !plug_is_compose_service(user) || len == 1 ||
+        strncmp(user->id, x->def->id, len) != 0) {
+        return "an app that shares the volumes would not fit there (--force accepts "
+               "that)";
+    }
+    (void)snprintf(
+        x->misfit, sizeof(x->misfit),
+        "%s shares the volumes, and would not fit there: %s (--force accepts that)",
+        user->id, reason);
+    return x->misfit;
+}
+
 /* Return why a user of the volumes could not run on the agent, or NULL. */
 static const char *users_obstacle(struct site_search *x,
                                   const struct mu_offer *agent,
@@ -151,10 +171,10 @@ static const char *users_obstacle(struct site_search *x,
             struct match_result m;
             match_offer(&in, &x->prng, &m);
             bool fits = m.matched && mu_resources_subtract(room, &m.resources, NULL) == 0;
+            const char *misfit = fits ? NULL : describe_misfit(x, def, m.text);
             match_result_release(&m);
-            if (!fits) {
-                return "an app that shares the volumes would not fit there (--force "
-                       "accepts that)";
+            if (misfit != NULL) {
+                return misfit;
             }
         }
     }
