@@ -19,8 +19,9 @@ static void say_obstacle(struct cli_session *s, const json_t *obstacle)
         cli_say(s, "%s would lose the data in its anonymous volume '%s'.", name, what);
     } else if (cli_is(obstacle, "kind", "image")) {
         cli_say(s,
-                "%s may not follow: no registry has confirmed its image '%s'. Use "
-                "'muster image push'.",
+                "%s may not follow: no registry has confirmed its image '%s'. Push the "
+                "image to a registry. Or run 'muster image push IMAGE PROJECT/NAME', and "
+                "deploy the name that it prints.",
                 name, what);
     } else {
         cli_say(s, "%s cannot follow: %s needs Docker.", name, what);
@@ -88,6 +89,10 @@ int cli_node_switch(struct cli_session *s)
                                     obstacles));
     } else if (count == 0 && !s->wants_json) {
         cli_say(s, "All tasks of %s can follow.", host);
+    }
+    if (is_native && !s->wants_json) {
+        cli_hint(s, "The host itself was not checked. It cannot be a native host if its "
+                    "agent has logged 'native containers cannot run the type DOCKER'.");
     }
     if (is_dry_run) {
         return is_refused ? CLI_FAILED : CLI_DONE;
