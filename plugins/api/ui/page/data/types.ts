@@ -346,6 +346,7 @@ export interface AppList {
 
 export interface AppPage extends AppRow {
   outage_why?: string; // Explanation of `outage`.
+  needs_docker?: string; // The setting that keeps the app off native hosts. Only if the cluster has such a host.
   version_number: number; // Number of the current version.
   may_change?: boolean; // Whether you may change the app. Absent without authentication.
   definition: AppOrPod; // The current definition.
@@ -944,6 +945,12 @@ export interface RunList {
 export interface AppliedJobs {
   changed: boolean; // Whether the request changes anything.
   token: string; // Identifies the state that the request was compared with. Used for `expect`.
+  hazards?: {
+    kind: "needsDocker"; // Type of the risk.
+    job: string; // Job ID.
+    message: string; // Explanation of the risk.
+    needsForce: boolean; // A release with this job is refused without `allow=docker-only`. This route does not refuse it.
+  }[]; // The changed jobs that no host could run.
   warnings: {
     id: string; // Job ID.
     message: string; // Text of the warning.
