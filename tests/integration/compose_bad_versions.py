@@ -29,7 +29,7 @@ SHORT_ROWS = [Row("exits at once", "unless-stopped", False, True, 1), Row("exits
               Row("never listens", None, False, False, 1), Row("starts slowly", None, False, False, 2), Row("missing image", None, True, True, 1)]
 
 # has_proxy, has_volume, has_check, replicas
-FAILING_ROWS = [(False, False, True, 2), (True, True, False, 1)]
+FAILING_ROWS = [(False, False, True, 2), (True, True, True, 1)]
 ALL_FAILING_ROWS = [*FAILING_ROWS, (False, True, False, 1), (True, False, True, 2)]
 
 

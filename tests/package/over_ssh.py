@@ -201,7 +201,8 @@ def hosts_without_docker_become_native():
     type_in(laptop, "muster setup first root@host2 --containerizers=docker", says="keeps its runtime")
     for host in hosts:
         check("--containerizers=native" in host.run("pgrep -af '[m]uster agent'") and host.attempt("command -v docker")[0] != 0, f"{host} is native")
-    check(ask(laptop, "status")["problems"] == [], "nothing is missing", ask(laptop, "status"))
+    problems = ask(laptop, "status")["problems"]
+    check(len(problems) == 1 and "is a spare" in problems[0], "only a third master is missing", problems)
 
 
 if __name__ == "__main__":
