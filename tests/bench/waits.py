@@ -31,9 +31,9 @@ def stamp(text):
     return time.monotonic()
 
 
-def page(port):
+def page(port, timeout=30):
     try:
-        status, _, text = cluster.request(port, "GET", "/", timeout=30)
+        status, _, text = cluster.request(port, "GET", "/", timeout=timeout)
     except (OSError, http.client.HTTPException):
         return None
     return text if status == 200 else None
