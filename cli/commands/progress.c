@@ -961,7 +961,7 @@ enum {
     /* The pause between two polls is a share of the time so far, within two limits. So
      * the polling adds little to a short change, and a long change needs few polls. */
     PAUSE_SHARE = 50,
-    FIRST_PAUSE_MS = 30,
+    FIRST_PAUSE_MS = 10,
     LONGEST_PAUSE_MS = 500,
     /* A failover takes seconds at most. After this time without an answer, give up. */
     PATIENCE_MS = 60000
