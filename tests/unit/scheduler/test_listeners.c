@@ -138,6 +138,24 @@ static void a_release_waits_for_the_required_ports(void **state)
     }
 }
 
+static void the_old_instance_stays_for_a_moment_after_the_new_one_listens(void **state)
+{
+    static const uint64_t start_times_ms[] = {0, 10000};
+    for (size_t i = 0; i < MU_COUNT_OF(start_times_ms); i++) {
+        serve_old(site("old"));
+        deploy(w, site("new"));
+        world_advance(w, start_times_ms[i]);
+        listen_on("new", 80);
+        assert_int_equal(gated(), 0);
+        world_advance(w, 150);
+        assert_int_equal(count(w, "old"), 1);
+        world_advance(w, 100);
+        assert_int_equal(count(w, "old"), 0);
+        (void)close_world(state);
+        (void)open_world(state);
+    }
+}
+
 static void other_apps_get_no_port_checks(void **state)
 {
     (void)state;
@@ -300,6 +318,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_release_waits_for_the_required_ports),
+        WORLD_TEST(the_old_instance_stays_for_a_moment_after_the_new_one_listens),
         WORLD_TEST(other_apps_get_no_port_checks),
         WORLD_TEST(the_deadline_applies_after_a_failover_too),
         WORLD_TEST(a_superseded_version_does_not_outlast_the_one_that_serves),

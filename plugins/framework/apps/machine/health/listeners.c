@@ -267,6 +267,12 @@ static void judge_awaited(struct scheduler *s,
         l->state = next;
         l->ready_ms = s->now.mono_ms;
         t->verdict = listeners_verdict(t);
+        /* Many servers listen first, and then exit because a setting is wrong. That may
+         * be long after their start. */
+        if (next == LISTENERS_READY && l->listening_ms != 0 && !t->verdict.is_checked) {
+            l->opened_ms = s->now.mono_ms;
+            t->settled = false;
+        }
         task_touch(s, t);
     }
     if (has_changed && next != LISTENERS_AWAITED && r.port != 0) {

@@ -36,6 +36,7 @@ struct task_listeners {
     bool serves_early;
     bool blocks_release; /* despite LISTENERS_READY, because of closed_port */
     uint64_t listening_ms, ready_ms;
+    uint64_t opened_ms; /* it has no health check, and has become ready by its ports */
 };
 
 struct app_listeners {

@@ -23,7 +23,7 @@ static enum task_class classify_running(const struct sched_task *t)
     if (!is_ready) {
         return CLASS_SETTLING;
     }
-    /* Without health checks, a task is up only after it has run for SCHED_SETTLE_MS.
+    /* Without health checks, a task is up only after it has settled.
      * Otherwise a program that dies right after its start could replace an instance that
      * works. */
     return t->verdict.is_checked || t->settled ? CLASS_UP : CLASS_FRESH;

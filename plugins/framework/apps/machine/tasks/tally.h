@@ -8,19 +8,21 @@
 
 struct sched_task;
 
-/* An instance without health checks is up when it has run for this long. */
+/* An instance without health checks has settled when it has run for this long. If it had
+ * to open ports, the time begins when they are open, and is shorter. */
 #define SCHED_SETTLE_MS 1000u
+#define SCHED_SETTLE_LISTENING_MS 200u
 
 /* Every task has exactly one class until it ends. */
 enum task_class {
     /* The task does not run yet. */
     CLASS_STARTING,
-    /* The task has no health checks and has run for less than SCHED_SETTLE_MS. */
+    /* The task has no health checks and has not settled yet. */
     CLASS_FRESH,
     /* The task runs, but it has not been healthy yet, or it is not ready. */
     CLASS_SETTLING,
     /* The task runs, is healthy and is ready. A task without health checks is in this
-     * class if it is ready and has run for SCHED_SETTLE_MS. */
+     * class if it is ready and has settled. */
     CLASS_UP,
     /* The task runs and has been healthy, but it is not healthy at this moment. */
     CLASS_SICK,

@@ -250,7 +250,12 @@ static bool lacks_health(const struct sched_task *t)
 
 static uint64_t settle_deadline(const struct sched_task *t)
 {
-    return t->settled ? MU_NEVER_MS : later_ms(t->running_ms, SCHED_SETTLE_MS);
+    if (t->settled) {
+        return MU_NEVER_MS;
+    }
+    uint64_t opened_ms = task_rare(t)->listeners.opened_ms;
+    return opened_ms != 0 ? later_ms(opened_ms, SCHED_SETTLE_LISTENING_MS)
+                          : later_ms(t->running_ms, SCHED_SETTLE_MS);
 }
 
 /* Return the time at which the timer of t must fire if no update arrives earlier.

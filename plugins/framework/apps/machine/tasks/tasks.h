@@ -84,7 +84,7 @@ struct sched_task {
     /* The master or the agent has reported the task's state since the records were
      * loaded. */
     bool confirmed : 1;
-    bool settled : 1;  /* it has run for SCHED_SETTLE_MS */
+    bool settled : 1;  /* see SCHED_SETTLE_MS */
     bool inactive : 1; /* past inactiveAfterSeconds, or ABSENCE_REPLACED */
     /* See health/replacement_counts.h. */
     bool is_replacement : 1, is_failing : 1;
