@@ -160,8 +160,8 @@ static int check_project_is_absent(struct verb *v)
                   "%s has services, but its name is too long or has too many parts for a "
                   "project.",
                   v->group + 1);
-        cli_hint(v->s, "Deploy it under a shorter name, and delete these services with "
-                       "'muster app delete'.");
+        cli_hint(v->s, "Stop its services with 'muster app scale NAME 0'. Under a "
+                       "shorter name, the project would start with empty volumes.");
         return CLI_FAILED;
     }
     return status;

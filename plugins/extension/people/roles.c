@@ -149,7 +149,11 @@ const char *ppl_rights_fault(const struct ppl_rights *r)
     if (r->role == PPL_VIEWER && has_claims) {
         return "A viewer changes nothing, and takes no 'hosts' or 'ports'.";
     }
-    if (r->apps[0] == '\0' || !is_list(r->apps, APPS)) {
+    if (r->apps[0] == '\0') {
+        return "This role needs 'apps' (--apps): groups such as /shop,/blog, or / for "
+               "all.";
+    }
+    if (!is_list(r->apps, APPS)) {
         return "'apps' must name groups, such as /shop,/blog, in at most 1,000 bytes. / "
                "stands for all.";
     }
