@@ -11,6 +11,7 @@ cli_sources = files(
     'apply/diff_text.c',
     'apply/faults.c',
     'apply/gateways.c',
+    'apply/web_ports.c',
     'apply/holders.c',
     'apply/job_list.c',
     'apply/losses.c',

@@ -62,7 +62,7 @@ static void print_diff_text(struct cli_applying *a, bool has_same_files)
     /* A diff only warns. */
     (void)cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
     (void)cli_counted_ports_check(s, a->sources.stack.group);
-    (void)cli_gateways_check(s, a->sources.stack.group);
+    (void)cli_gateways_check(s, a->sources.stack.group, a->diff);
 }
 
 static int show_plan_as_diff(struct cli_applying *a)

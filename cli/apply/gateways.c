@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/apply/web_ports.h"
 #include "cli/command.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
@@ -206,7 +207,7 @@ can_open_ports(struct cli_session *s, const json_t *answer, const json_t *app, b
     return can;
 }
 
-int cli_gateways_check(struct cli_session *s, const json_t *group)
+int cli_gateways_check(struct cli_session *s, const json_t *group, const json_t *diff)
 {
     size_t i;
     const json_t *app;
@@ -224,6 +225,9 @@ int cli_gateways_check(struct cli_session *s, const json_t *group)
         }
     }
     cli_reply_release(&l.reply);
+    if (status == CLI_DONE && cli_web_ports_report_conflicts(s, group, diff, warns)) {
+        can = false;
+    }
     if (!can && !warns) {
         cli_hint(s, "Nothing is changed. To deploy anyway, add --allow-closed-ports.");
         return CLI_FAILED;

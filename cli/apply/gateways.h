@@ -13,7 +13,7 @@
 struct cli_session;
 
 /* Before any change. With --force, and for `muster diff`, it only warns. */
-int cli_gateways_check(struct cli_session *s, const json_t *group);
+int cli_gateways_check(struct cli_session *s, const json_t *group, const json_t *diff);
 /* After the release. */
 int cli_gateways_confirm(struct cli_session *s, const json_t *group);
 /* After the release of Muster's own files. An instance can be healthy before the gateways

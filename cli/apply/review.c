@@ -78,7 +78,7 @@ int cli_review_plan(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
-    status = cli_gateways_check(s, a->sources.stack.group);
+    status = cli_gateways_check(s, a->sources.stack.group, a->diff);
     if (status != CLI_DONE || !cli_applying_changes(a)) {
         return status;
     }

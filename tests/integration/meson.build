@@ -53,6 +53,7 @@ scripts = [
     ['compose_baseline', 600, 'root docker'],
     ['compose_baseline_native', 600, 'root docker long', {'script': 'compose_baseline', 'args': ['--native']}],
     ['compose_ready', 300, 'root docker'],
+    ['web_ports', 300, 'root docker'],
     ['compose_ready_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],

@@ -121,6 +121,19 @@ char *svl_door_text(const struct svc_door *d)
                        d->port);
 }
 
+bool svl_has_door(const struct svc_service *s, uint32_t kind, uint16_t port)
+{
+    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            const struct svc_door *d = &s->ports[i].doors[k];
+            if (d->kind == kind && d->port == port) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void svl_door_remove(struct svc_port *p, size_t index)
 {
     struct svc_door *d = &p->doors[index];

@@ -27,6 +27,8 @@ bool svl_port_id(const struct mu_app *app, size_t index, struct svl_port_id *out
 bool svl_port_has_udp(const struct mu_app *app, size_t index);
 /* Return the service's port with this id, or NULL. */
 struct svc_port *svl_port_get(const struct svc_service *s, const char *id);
+/* Whether s has a door of this kind and port. Routes have the port 0. s may be NULL. */
+bool svl_has_door(const struct svc_service *s, uint32_t kind, uint16_t port);
 void svl_door_remove(struct svc_port *p, size_t index);
 /* Return "the public port 80" or "the route a.example.org/api". Doors with the same text
  * exclude each other. The caller frees it. */

@@ -30,6 +30,7 @@ services_api_sources = files(
     'traefik/pollers.c',
     'traefik/provider.c',
     'vips.c',
+    'web_ports.c',
     'withdrawal.c',
 )
 plugin_list += {'api_services': {'sources': services_api_sources, 'deps': [dep_common, dep_services]}}

@@ -24,6 +24,7 @@
 #include "traefik/config.h"
 #include "views/connection_counts.h"
 #include "views/supplies.h"
+#include "web_ports.h"
 
 #include "api_services_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -100,9 +101,9 @@ on_services(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     if (!plug_to_leader(&s->to_leader, x, on_services, s)) {
         return;
     }
-    char view[8];
-    if (mu_http_query_get(req->query, "view", 0, view, sizeof(view)) > 0 &&
-        strcmp(view, "behind") == 0) {
+    char view[16];
+    bool has_view = mu_http_query_get(req->query, "view", 0, view, sizeof(view)) > 0;
+    if (has_view && strcmp(view, "behind") == 0) {
         svl_report_behind(&s->leader, x);
         return;
     }
@@ -112,11 +113,13 @@ on_services(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
         svl_refuse(
             s->leader.host, x, 404,
             "This cluster has no services. Start an agent with --services or --gateway.");
-    } else if (!s->is_stopping && (!may_wake || svl_leader_wake(&s->leader))) {
-        svl_report(&s->leader, &s->answers, x, req);
-    } else {
+    } else if (s->is_stopping || (may_wake && !svl_leader_wake(&s->leader))) {
         svl_refuse(s->leader.host, x, 503,
                    "The leader has not loaded the apps and tasks. Try again.");
+    } else if (has_view && strcmp(view, "web-ports") == 0) {
+        svl_web_ports_report(&s->leader, x, req);
+    } else {
+        svl_report(&s->leader, &s->answers, x, req);
     }
 }
 

@@ -997,15 +997,7 @@ static int write_next_service(struct plug_pieces *p)
 
 static bool has_domain(const struct report *r, const char *id)
 {
-    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
-    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
-        for (size_t k = 0; k < s->ports[i].door_count; k++) {
-            if (s->ports[i].doors[k].kind == SVC_ROUTE) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return svl_has_door(mu_map_get(&r->leader->catalog.table.services, id), SVC_ROUTE, 0);
 }
 
 static void select_service(struct report *r, const char *id, bool has_own_problem)
@@ -1152,8 +1144,8 @@ void svl_report(struct svl_leader *l,
     bool wants_hosts = view_len > 0 && strcmp(view, "hosts") == 0 && len < 0;
     if (view_len != MU_E_NOT_FOUND && !is_brief && !wants_hosts) {
         svl_refuse(l->host, x, 400,
-                   "The parameter view must be brief or behind, or without app also "
-                   "domains, hosts or problems.");
+                   "The parameter view must be brief, behind or web-ports, or without "
+                   "app also domains, hosts or problems.");
         return;
     }
     struct report *r = PLUG_NEW(struct report);

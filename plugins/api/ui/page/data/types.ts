@@ -1133,6 +1133,16 @@ export interface HostsBehind {
   behind: string[]; // Up to 20 routing hosts that are unreachable or have not confirmed the removal of an instance.
 }
 
+export interface WebPorts {
+  web_ports: {
+    port: number; // Port number.
+    published: boolean; // Whether a running app publishes this port.
+    app?: string; // That app's ID, if you may view it.
+  }[]; // The ports that all gateways use for domains, as soon as an app has one.
+  domain_apps: string[]; // The group's apps that have a domain.
+  domain_app_count: number; // Number of apps in the cluster that have a domain.
+}
+
 export interface NetworkHost {
   id: string; // Agent ID.
   hostname: string; // Host name.
