@@ -671,7 +671,7 @@ static int report_failed_release(struct follow *f, const json_t *failure)
     } else {
         cli_hint(s, "It is not rolled back, so %s keeps its new definition.",
                  cli_service_name(s, app));
-        if (f->app == NULL) {
+        if (f->app == NULL && cli_release_numbers_ask(s, f->deployment).own != 1) {
             cli_hint(s,
                      "If the %s has changed or deleted other %s, they are rolled back.",
                      change_noun(s), cli_uses_compose_terms(s) ? "services" : "apps");

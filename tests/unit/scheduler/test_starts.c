@@ -187,6 +187,23 @@ static void a_plain_dependency_still_needs_health(void **state)
     assert_null(task_with(w, "web"));
 }
 
+static void a_repeated_apply_fails_when_its_failed_dependency_crashes_again(void **state)
+{
+    (void)state;
+    APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP),
+          after(service("/web", "web"), "/db", HEALTHY));
+    end("db", MU_TASK_FAILED);
+    pass(700); /* a new leader may wait until the deadline */
+    assert_story(w, "/db", "db failed");
+    APPLY(after(service("/web", "web"), "/db", HEALTHY));
+    pass(2);
+    assert_has(view_deployment(w).waiting_for, "/db is not healthy yet");
+    end("db", MU_TASK_FAILED);
+    pass(2);
+    assert_false(view_deployment(w).found);
+    assert_has(story_of(w, "/web").reason, "It depends on /db, which does not run");
+}
+
 static void an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply(void **state)
 {
     (void)state;
@@ -456,6 +473,7 @@ int main(void)
         TEST(an_app_waits_for_just_what_it_names),
         TEST(a_plain_dependency_still_needs_health),
         TEST(an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply),
+        TEST(a_repeated_apply_fails_when_its_failed_dependency_crashes_again),
         TEST(an_unhealthy_dependency_is_never_called_failed),
         TEST(a_crash_of_a_new_app_lets_the_others_start),
         TEST(a_restart_passes_along_the_followers),

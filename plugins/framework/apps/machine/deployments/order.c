@@ -95,6 +95,14 @@ static enum prospect prospect_of_task(const struct deployment *d,
                : PROSPECT_DOUBTFUL;
 }
 
+/* The release of the app's version has failed, and it has crashed again since d began. */
+static bool fails_again(const struct deployment *d, const struct sched_app *other)
+{
+    return other->releases.count > 0 &&
+           releases_result(other, other->releases.count - 1) == MU_RELEASE_FAILED &&
+           other->launch.failed_wall_ms > d->version_ms;
+}
+
 /* One healthy instance will do, so that a lost host holds up no other app. */
 static enum prospect prospect_of_health(const struct deployment *d,
                                         const struct sched_app *other)
@@ -114,6 +122,9 @@ static enum prospect prospect_of_health(const struct deployment *d,
             enum prospect own = prospect_of_task(d, t);
             best = own < best ? own : best;
         }
+    }
+    if (best >= PROSPECT_DOUBTFUL && !is_changing && fails_again(d, other)) {
+        return PROSPECT_ABSENT;
     }
     return best == PROSPECT_ABSENT ? PROSPECT_DOUBTFUL : best;
 }
