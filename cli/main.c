@@ -1,6 +1,7 @@
 /* The entry point of the program muster. It runs the commands for users, such as
  * `muster app list`, and leaves all other command lines to daemon.c. */
 #include <errno.h>
+#include <fcntl.h>
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
@@ -257,8 +258,19 @@ static char *take_token(void)
     return token;
 }
 
+/* If the caller has closed standard input, the next socket would take its number, and
+ * `exec` would wait for input from there. */
+static void ensure_standard_input(void)
+{
+    if (fcntl(STDIN_FILENO, F_GETFD) < 0) {
+        /* It gets the lowest free number. Child processes inherit it on purpose. */
+        (void)open("/dev/null", O_RDONLY);
+    }
+}
+
 static int run(int argc, const char *const *argv)
 {
+    ensure_standard_input();
     struct cli_session s = {.token = take_token()};
     /* The width of characters comes from the locale. The user's locale may lack UTF-8, so
      * always use one that has it.

@@ -256,6 +256,9 @@ def a_copy_stays_in_its_container():
         wait(lambda: p("logs").stdout.count("ready") == 2, "both instances run", every=0.3)
         p("cp", "note", "web:/in/../../in", who="operator")
         check(p("exec", "--index=2", "web", "cat", "/tmp/note", who="operator").stdout == "mine", "each instance gets the file, behind its own link")
+        closed = subprocess.run([MUSTER, "compose", "exec", "-T", "web", "cat"], cwd=p.dir, env={**os.environ, **USERS["operator"]},
+                                preexec_fn=lambda: os.close(0), capture_output=True, timeout=200, check=False)
+        check(closed.returncode == 0, "a closed standard input counts as an empty one", closed)
         for source, target, text in ("web:/out/local.log", ".", "does not exist"), ("web:/proc/1/environ", ".", "kernel"), ("note", "web:/etc/note", "is mounted"):
             check(text in p("cp", source, target, who="operator", status=1).stderr, f"the copy from {source} to {target} is refused")
         p("cp", "note", "web:/tmp", who="viewer", status=1)
