@@ -705,6 +705,62 @@ static const char *engine_volume_name(const struct mounting *m,
                : usual;
 }
 
+/* The part of a mount's text that has the volume's options, as written below. */
+static char *options_in(const char *mount)
+{
+    const char *key = strstr(mount, "volume-opt=");
+    char *options = mu_xstrdup(key != NULL ? key : "");
+    static const char *const flags[] = {",volume-nocopy", ",readonly"};
+    for (size_t i = 0; i < MU_COUNT_OF(flags); i++) {
+        size_t len = strlen(options), flag_len = strlen(flags[i]);
+        if (len >= flag_len && strcmp(options + len - flag_len, flags[i]) == 0) {
+            options[len - flag_len] = '\0';
+        }
+    }
+    return options;
+}
+
+static bool have_same_options(const char *mount, const char *other)
+{
+    mu_auto_free char *a = options_in(mount), *b = options_in(other);
+    return strcmp(a, b) == 0;
+}
+
+/* Docker ignores the options of a volume that exists, so the service would go on writing
+ * to the old storage. `mount` is the new parameter. */
+static void
+check_volume_options(struct mounting *m, const struct cmp_node *volume, const char *mount)
+{
+    size_t i, k;
+    const json_t *app, *parameter;
+    PLUG_AUTO_MOUNT_PARAMETER wanted = {0};
+    if (m->all->renames_volumes || cmp_is(volume, "external", "true") ||
+        !plug_mount_parameter_parse("mount", mount, &wanted)) {
+        return;
+    }
+    bool is_mounted = false, is_same = false;
+    json_array_foreach (m->all->cluster->apps, i, app) {
+        const json_t *docker =
+            json_object_get(json_object_get(app, "container"), "docker");
+        json_array_foreach (json_object_get(docker, "parameters"), k, parameter) {
+            PLUG_AUTO_MOUNT_PARAMETER p = {0};
+            if (plug_mount_parameter_parse(cli_text(parameter, "key"),
+                                           cli_text(parameter, "value"), &p) &&
+                p.is_of_compose && strcmp(p.source, wanted.source) == 0) {
+                is_mounted = true;
+                is_same |= have_same_options(p.from_source, wanted.from_source);
+            }
+        }
+    }
+    if (is_mounted && !is_same) {
+        cmp_error(m->r, volume,
+                  "The 'driver_opts' of '%s' have changed, but Docker keeps those of the "
+                  "existing volume '%s'. Give the volume a new 'name'. Or run 'docker "
+                  "volume rm' on each host, and add --rename-volumes.",
+                  volume->key, wanted.source);
+    }
+}
+
 /* A volume that Docker keeps on each host. `volume` is NULL if it has no name. */
 static void mount_engine_volume(struct mounting *m,
                                 const struct cmp_node *entry,
@@ -740,6 +796,9 @@ static void mount_engine_volume(struct mounting *m,
             m->r, entry,
             "Docker keeps this volume, so it can have neither 'subpath' nor 'x-muster'.");
     } else if (!cmp_is_full(m->r)) {
+        if (volume != NULL) {
+            check_volume_options(m, volume, mu_buf_str(&text));
+        }
         cmp_app_parameter(m->a, "mount", mu_buf_str(&text));
     }
 }
