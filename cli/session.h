@@ -58,11 +58,12 @@ struct cli_session {
      * ids by service name. The ids are NULL if the command has not read the files. */
     const char *project;
     json_t *service_ids;
-    bool is_verbose;     /* `muster compose` with --verbose */
-    bool skips_watch;    /* the wait for a deployment ends when its new version serves */
-    bool left_watch;     /* such a wait has ended before the deployment */
-    bool is_brief;       /* `compose up` without --verbose */
-    bool has_more_steps; /* the caller says "done" itself, after its last wait */
+    bool is_verbose;  /* `muster compose` with --verbose */
+    bool skips_watch; /* the wait for a deployment ends when its new version serves */
+    bool has_moved_masters; /* the command has changed their addresses for clients */
+    bool left_watch;        /* such a wait has ended before the deployment */
+    bool is_brief;          /* `compose up` without --verbose */
+    bool has_more_steps;    /* the caller says "done" itself, after its last wait */
     bool wants_json;
     bool has_compose;    /* the command has read Compose files */
     bool lacks_route;    /* the master does not serve the path of the last request */

@@ -158,7 +158,7 @@ static void remember_masters(struct cli_session *s, const struct cli_profile *p)
     struct cli_answer answer = {0};
     struct mu_error err;
     bool is_due = cli_client_has_moved(s->client) || !cli_profile_has_fresh_masters(p) ||
-                  strcmp(s->command->name, "status") == 0;
+                  s->has_moved_masters || strcmp(s->command->name, "status") == 0;
     /* `muster use` may have chosen another cluster while this command ran. */
     mu_auto_free char *key = key_of_profile(p);
     if (!is_due || strcmp(key, s->profile_key) != 0 || p->url == NULL || p->ca == NULL ||

@@ -70,7 +70,8 @@ static bool is_reached_at(struct cli_session *s, const json_t *master, const cha
     return is_reached;
 }
 
-static int give_missing_address(struct cli_remote *h, const json_t *masters)
+static int
+give_missing_address(struct cli_remote *h, const json_t *masters, bool only_if_unreached)
 {
     size_t i;
     const json_t *master;
@@ -80,7 +81,7 @@ static int give_missing_address(struct cli_remote *h, const json_t *masters)
         }
         mu_auto_free char *name = cli_remote_endpoint(h);
         /* An administrator may have chosen a name that works for all other clients. */
-        if (cli_is(master, "client_address", "") ||
+        if ((cli_is(master, "client_address", "") && !only_if_unreached) ||
             (!master_responds(h->all->s, master) &&
              is_reached_at(h->all->s, master, name))) {
             bool is_given;
@@ -136,22 +137,42 @@ static size_t warn_of_unreached(struct cli_session *s, const json_t *masters)
     return count;
 }
 
-int cli_client_addresses_settle(struct cli_remotes *all, size_t *out_unreached)
+/* *out_after gets the status afterwards. It stays NULL if there is only one master, which
+ * the client has just reached. */
+static int
+give_addresses(struct cli_remotes *all, bool only_if_unreached, json_t **out_after)
 {
-    struct cli_session *s = all->s;
-    json_auto_t *before = NULL, *after = NULL;
-    int status = cli_get(s, "/muster/status", &before);
-    /* The login has just reached the only master. */
-    if (json_array_size(json_object_get(before, "masters")) <= 1) {
+    json_auto_t *before = NULL;
+    int status = cli_get(all->s, "/muster/status", &before);
+    const json_t *masters = json_object_get(before, "masters");
+    if (json_array_size(masters) <= 1) {
         return status;
     }
     for (size_t i = 0; status == CLI_DONE && i < all->hosts.count; i++) {
-        status =
-            give_missing_address(all->hosts.v[i], json_object_get(before, "masters"));
+        status = give_missing_address(all->hosts.v[i], masters, only_if_unreached);
     }
-    status = status != CLI_DONE ? status : cli_get(s, "/muster/status", &after);
-    status = status != CLI_DONE ? status : store_master_urls(s, after);
-    const json_t *masters = status == CLI_DONE ? json_object_get(after, "masters") : NULL;
-    *out_unreached = warn_of_unreached(s, masters);
+    return status != CLI_DONE ? status : cli_get(all->s, "/muster/status", out_after);
+}
+
+int cli_client_addresses_settle(struct cli_remotes *all, size_t *out_unreached)
+{
+    json_auto_t *after = NULL;
+    int status = give_addresses(all, false, &after);
+    if (after == NULL) {
+        return status;
+    }
+    status = store_master_urls(all->s, after);
+    if (status == CLI_DONE) {
+        *out_unreached = warn_of_unreached(all->s, json_object_get(after, "masters"));
+    }
+    return status;
+}
+
+int cli_client_addresses_repair(struct cli_remotes *all)
+{
+    json_auto_t *after = NULL;
+    int status = give_addresses(all, true, &after);
+    all->s->has_moved_masters = true;
+    (void)warn_of_unreached(all->s, json_object_get(after, "masters"));
     return status;
 }

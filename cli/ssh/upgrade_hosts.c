@@ -9,6 +9,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/ssh/client_addresses.h"
 #include "cli/ssh/known.h"
 #include "cli/ssh/settle.h"
 #include "join/authority.h"
@@ -272,5 +273,5 @@ int cli_upgrade_hosts(struct cli_session *s)
     if (!s->wants_json) {
         cli_say(s, "All hosts run the new package.");
     }
-    return CLI_DONE;
+    return cli_client_addresses_repair(&u.all);
 }
