@@ -126,8 +126,11 @@ static char *find_unsettled(const struct cli_settle *w)
     }
     for (size_t i = 0; i < w->all->hosts.count; i++) {
         const struct cli_remote *h = w->all->hosts.v[i];
-        if (!has_row_of(h, masters) && !has_row_of(h, nodes)) {
-            return mu_xasprintf("the leader does not list %s", h->destination);
+        if (!has_row_of(h, nodes) && (w->needs_agents || !has_row_of(h, masters))) {
+            return mu_xasprintf("the leader lists no agent on %s. If you have removed "
+                                "that host, follow \"Bring a removed host back\" in "
+                                "docs/how-to/maintenance.md",
+                                h->destination);
         }
     }
     char *why = find_late_service(w, masters, "master");

@@ -6,6 +6,7 @@
 
 struct cli_settle {
     const struct cli_remotes *all; /* the services of these hosts must be connected */
+    bool needs_agents;             /* a master's host too must have an agent */
     /* The rest is for an upgrade, and may be zero. */
     const struct cli_remote *upgraded; /* its services must run its uploaded package */
     const json_t *known_problems;      /* the status must have no others */

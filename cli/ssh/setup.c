@@ -377,7 +377,7 @@ static int log_in_to_cluster(struct cli_remotes *all)
             endpoint);
         return status;
     }
-    status = cli_settle_wait(&(struct cli_settle){.all = all});
+    status = cli_settle_wait(&(struct cli_settle){.all = all, .needs_agents = true});
     size_t unreached = 0;
     status = status != CLI_DONE ? status : cli_client_addresses_settle(all, &unreached);
     if (status == CLI_DONE && !s->wants_json) {

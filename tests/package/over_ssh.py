@@ -224,11 +224,20 @@ def the_laptop_deploys_behind_nat_while_the_first_host_is_off():
     with step("a cluster of 0.5.0 is repaired"):
         said = type_in(laptop, setup, says="could lose access")
         check("may fail" not in said and "does not reach the master host2" in said, "setup promises nothing that it has not seen", said)
-        type_in(laptop, "muster upgrade new.deb", says="All hosts run the new package")
-        type_in(laptop, setup, says="1 of its masters may fail")
+        said = type_in(laptop, "muster upgrade new.deb", says="All hosts run the new package")
+        check("does not reach" not in said, "the upgrade lets the laptop reach every master", said)
     said = type_in(laptop, "muster token create ci --role=deployer --apps=/web --ports=9000")
     token, urls = re.search(r"^mu_\w+$", said, re.M)[0], re.search(r"MUSTER_URL +(.*)", said)[1]
     check(set(urls.split(",")) == {f"https://{address}:5050" for address in PUBLIC}, "a pipeline gets the public addresses", urls)
+    with step("a removed host that runs again is no success of setup"):
+        # A removed agent exits and starts again. One that is frozen is always active for systemd.
+        hosts[2].run("systemctl kill --kill-whom=main --signal=STOP muster-agent")
+        wait(lambda: "host3" not in laptop.run("muster node list | grep active"), "the agent is away", 120, every=1)
+        type_in(laptop, "muster node remove host3 --force")
+        type_in(laptop, setup, status=1, says="lists no agent on root@" + PUBLIC[2])
+        hosts[2].run("systemctl stop muster-agent; rm /var/lib/muster/agent/meta/agent.journal")
+        hosts[2].run(re.search(r"muster agent join .*", hosts[0].run("muster agent token host3"))[0])
+        type_in(laptop, setup, says="1 of its masters may fail")
     with step("the first host is off"):
         hosts[0].destroy()
         wait(lambda: (ask(hosts[1], "status") or {}).get("leader", {}).get("hostname") in ("host2", "host3"), "another master leads", 180, every=1)
