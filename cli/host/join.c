@@ -421,8 +421,9 @@ static void check_rows(const struct join *j)
                    strcmp(m->address, j->address) == 0) {
             cli_local_lack(j->h,
                            "The master %s at %s has this name or address. If this host "
-                           "takes its place, add --replace=%s.",
-                           m->host, m->address, m->host);
+                           "takes its place, first run 'muster master remove %s'. Or "
+                           "give 'muster master join' the option --replace=%s.",
+                           m->host, m->address, m->host, m->host);
         }
     }
     if (!has_replaced) {

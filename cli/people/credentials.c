@@ -94,7 +94,9 @@ void cli_credential_tell_removal(struct cli_session *s, const char *id, const ch
     const json_t *rows = json_object_get(list, "hosts");
     const json_t *row = cli_find(rows, "node", id);
     if (cli_is(row, "credential", "revoked")) {
-        cli_hint(s, "Its credential is revoked. To take it back: muster agent token %s",
+        cli_hint(s,
+                 "Its credential is revoked. If %s returns, follow \"Bring a removed "
+                 "host back\" in docs/how-to/maintenance.md.",
                  host);
     } else {
         cli_hint(s, "No credential was revoked: this agent had none of its own, or "

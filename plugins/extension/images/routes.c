@@ -122,8 +122,11 @@ static void refuse_disk(const struct request *q, int status, const char *why)
                 status == -ECANCELED ? 503
                 : status == -ENOSPC  ? 413
                                      : 409,
-                "The leader %s cannot store the image: %s.",
-                q->r->env->host->master_address(q->r->env->host), why);
+                "The leader %s cannot store the image: %s.%s",
+                q->r->env->host->master_address(q->r->env->host), why,
+                status == -ENOSPC ? " Free space there, or restart its muster-master so "
+                                    "that another master leads."
+                                  : "");
 }
 
 /* ---- room ---- */
