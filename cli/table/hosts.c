@@ -61,9 +61,10 @@ const struct cli_command cli_area_hosts[] = {
      .arguments = "HOST native|docker",
      .summary = "check and drain a host, to switch its runtime",
      .text = "The command names the apps that cannot follow the host to that runtime, "
-             "and stops if there are any. Otherwise it drains the host. Then restart the "
-             "agent with the new --containerizers, and undrain the host. Persistent "
-             "volumes keep their data.\n\n"
+             "and stops if there are any. To find out, it lets the host pull their "
+             "images, also with --dry-run. If all can follow, it drains the host. Then "
+             "restart the agent with the new --containerizers, and undrain the host. "
+             "Persistent volumes keep their data.\n\n"
              "  muster node switch host-03 native",
      .options = CLI_OPTIONS(CLI_DRY_RUN, CLI_YES, CLI_DEADLINE, CLI_GRACE, CLI_TIMEOUT),
      .least = 2,

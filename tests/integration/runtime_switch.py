@@ -2,12 +2,13 @@
 import contextlib
 import json
 import os
+import shutil
 import subprocess
 
 import cluster
 from cluster import DOCKER_SOCKET, MUSTER, Cluster, Process, check, free_ports, wait
 from placement import wait_reason
-from registry import Registry, busybox, save_image
+from registry import PASSWORD, Registry, busybox, entry, login, save_image
 
 # Each start appends a line to the volume, and prints all lines.
 COUNT = "echo start >>/data/starts; echo $(wc -l </data/starts) starts; exec sleep 1000"
@@ -49,6 +50,9 @@ def become(c, agent, host, containerizers, *more):
 def docker_host():
     """The cluster, its agent on the host "engine", and a function that creates an app of the type DOCKER."""
     c = Cluster(two_processes=True)
+    (c.dir / "key").write_text("ab" * 32)
+    (c.dir / "key").chmod(0o600)
+    c.processes[0].args.append(f"--secrets_key={c.dir}/key")
     agent = c.processes[1]
     agent.args = [a.replace("--hostname=127.0.0.1", "--hostname=engine") for a in agent.args]
     with Registry(has_password=False) as registry, c:
@@ -188,6 +192,7 @@ def a_host_switches_in_both_directions_with_its_volume():
         check(status == 0, "the job is stored", said)
         code, text = muster(c, "node", "switch", "engine", "native", "--dry-run")
         check(code == 1 and "nightly.report cannot follow" in text, "a job between its runs is named", code, text)
+        check("image was not pulled" not in text, "the host gets the images of apps and jobs", text)
         check("/cache would lose the data in its anonymous volume '/unnamed'" in text, "an anonymous volume is named", text)
         check(muster(c, "job", "delete", "nightly.report")[0] == 0, "the job is deleted")
         status, said = muster(c, "node", "switch", "engine", "native")
@@ -221,6 +226,70 @@ def a_host_switches_in_both_directions_with_its_volume():
         starts(4, False)
 
 
+def a_switch_needs_images_that_the_host_can_still_pull():
+    with docker_host() as (c, agent, _), Registry() as registry:
+        def switch(runtime, *words):
+            return muster(c, "node", "switch", "engine", runtime, "--deadline=1s", *words)
+
+        def refused(runtime, *names):
+            status, said = switch(runtime, "--json")
+            check(status == 1 and node(c, "engine")["status"] == "active", "the switch stops before the drain", said)
+            found = json.JSONDecoder().raw_decode(said)[0]["obstacles"]
+            check(sorted((one["name"], one["kind"]) for one in found) == [(name, "image") for name in names], "the images are the obstacles", found)
+            return found[0]["message"]
+
+        def push(name, content):
+            save_image(f"{c.dir}/own.tar", [busybox(entry("content", content))])
+            return registry.push(f"{c.dir}/own.tar", f"{name}:1")
+
+        def prune(name):
+            shutil.rmtree(registry.dir / "data/docker/registry/v2/repositories" / name)
+
+        def create(name, image):
+            container = {"type": "DOCKER", "volumes": VOLUME, "docker": {"image": image, "pullConfig": {"secret": "login"}}}
+            c.accepted("POST", "/v2/apps", {"id": name, "cmd": COUNT, "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "container": container,
+                                            "secrets": {"login": {"source": "login"}}, "release": {"watchSeconds": 0}})  # `release` pins the digest
+            c.wait_running(name, 1)
+            c.wait_quiet()
+
+        c.accepted("PUT", "/muster/secrets/login", {"auths": {registry.host: login(PASSWORD)}})
+        create("db", push("db", b"old"))
+        create("queue", push("queue", b"queue"))
+        create("legacy", push("legacy", b"legacy"))
+        prune("db")
+        prune("legacy")
+        push("db", b"new")
+        check("manifest unknown" in refused("native", "/db", "/legacy"), "the engine's copy of a deleted digest does not count")
+        pinned, = (one["image"] for one in c.get(f"/muster/nodes/{node(c, 'engine')['id']}/switch")["images"] if one["name"] == "/legacy")
+        pushed = subprocess.run([MUSTER, "image", "push", pinned, "legacy"],
+                                env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{c.api}", "DOCKER_HOST": f"unix://{DOCKER_SOCKET}"}, capture_output=True, text=True, timeout=120)
+        check(pushed.returncode == 0, "the masters get the engine's copy", pushed.stderr)
+        c.accepted("PUT", "/v2/apps/legacy", {"container": {"type": "DOCKER", "volumes": VOLUME, "docker": {"image": pushed.stdout.strip()}}})
+        status, said = muster(c, "app", "restart", "db")
+        check(status == 0, "the app gets the tag's current image", said)
+        c.wait_quiet()
+
+        before = c.running("db")[0]["id"]
+        become(c, agent, "engine", "docker")
+        check("--containerizers=docker,mesos" in refused("native", "/db", "/legacy", "/queue"), "a host that cannot pull does not pass")
+        become(c, agent, "engine", "docker,mesos")
+        check(c.wait_running("db", 1)[0]["id"] == before, "the other containerizer stops no task")
+        status, said = switch("native")
+        check(status == 0 and "All tasks of engine can follow" in said, "the advice works", said)
+        prune("db")
+        become(c, agent, "engine", "native")
+        check(muster(c, "node", "undrain", "engine")[0] == 0, "the host takes tasks")
+        wait(lambda: "3 starts" in muster(c, "app", "logs", "db")[1], "the database starts from the image that the check has pulled")
+
+        refused("docker", "/db")
+        registry.process.kill()
+        registry.process.wait()
+        refused("docker", "/db", "/queue")
+        status, said = switch("docker", "--yes")
+        check(status == 0 and "/queue cannot follow" in said and node(c, "engine")["status"] != "active", "--yes goes on without the image registry", said)
+
+
 if __name__ == "__main__":
     cluster.main(a_mesos_host_yields_and_a_native_host_is_an_equal, settings_that_need_docker_are_named_for_services_and_jobs,
-                 a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks, a_host_switches_in_both_directions_with_its_volume)
+                 a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks, a_host_switches_in_both_directions_with_its_volume,
+                 a_switch_needs_images_that_the_host_can_still_pull)

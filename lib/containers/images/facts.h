@@ -9,6 +9,8 @@
 #include <muster/buf.h>
 
 #define PLUG_FACTS_INTERFACE "image_facts"
+/* The same calls for the store of native containers, also on a host that uses Docker. */
+#define PLUG_NATIVE_FACTS_INTERFACE "native_image_facts"
 
 struct plug_facts_calls {
     uint32_t struct_size;

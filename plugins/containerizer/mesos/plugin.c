@@ -356,6 +356,7 @@ static const struct mu_interface interfaces[] = {
     {PLUG_ENTRANCE_INTERFACE, &nat_entrance_calls},
     {PLUG_ENGINE_DIRS_INTERFACE, &nat_dirs_calls},
     {PLUG_FACTS_INTERFACE, &nat_facts_calls},
+    {PLUG_NATIVE_FACTS_INTERFACE, &nat_facts_calls},
     {0},
 };
 

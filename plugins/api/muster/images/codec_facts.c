@@ -27,10 +27,11 @@ enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
 struct facts_wish {
     char app[MU_APP_ID_MAX];
     const char *image;
-    int may_pull, is_fresh, host;
+    const char *node; /* an agent's id, in place of `host`; NULL: none */
+    int may_pull, is_fresh, is_native, host;
 };
 
-/* Return the body, which owns out->image. NULL: the request is refused. */
+/* Return the body, which owns the strings of *out. NULL: the request is refused. */
 static json_t *
 read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *out)
 {
@@ -41,8 +42,9 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
     struct plug_viewer viewer;
     mst_viewer_init(m, req, &viewer);
     *out = (struct facts_wish){0};
-    if (json_unpack(body, "{sssss?bs?bs?i}", "app", &app, "image", &out->image, "pull",
-                    &out->may_pull, "fresh", &out->is_fresh, "host", &out->host) < 0 ||
+    if (json_unpack(body, "{sssss?bs?bs?is?ss?b}", "app", &app, "image", &out->image,
+                    "pull", &out->may_pull, "fresh", &out->is_fresh, "host", &out->host,
+                    "node", &out->node, "native", &out->is_native) < 0 ||
         mrt_app_id_normalise(app, NULL, out->app, sizeof(out->app)) < 0 ||
         out->host < 0 || out->image[0] == '\0' || strlen(out->image) > FACTS_IMAGE_MAX ||
         strstr(out->image, "..") != NULL) {
@@ -78,6 +80,7 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
 
 struct agent_choice {
     int64_t now_ms;
+    bool is_named; /* the client wants this agent, even if it is drained */
     struct mu_strings with_engine, others; /* the usable agents */
     bool is_incomplete; /* an agent is about to reconnect to a new leader */
 };
@@ -86,7 +89,7 @@ static void add_usable_agent(void *arg, const void *row)
 {
     struct agent_choice *c = arg;
     const struct mu_agent_row *a = row;
-    if (a->connected && a->active && a->silence == MU_SILENCE_NONE) {
+    if (a->connected && (a->active || c->is_named) && a->silence == MU_SILENCE_NONE) {
         mu_strings_add(plug_has_engine(a->runtimes) ? &c->with_engine : &c->others,
                        a->id);
     }
@@ -118,20 +121,44 @@ static struct mu_strings take_ordered_agents(struct agent_choice *c)
     return all;
 }
 
-/* Give the agent the credentials of the app's project for this one pull. Returns false
- * after a refusal. */
+static void note_pull_secret(void *arg, const void *row)
+{
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    const char *name = mu_pairs_get(&app->pull_secrets, "");
+    const char *source = name != NULL ? mu_pairs_get(&app->secrets, name) : NULL;
+    if (source != NULL) {
+        *(char **)arg = plug_strdup(source + strspn(source, "/"));
+    }
+}
+
+/* The secret with the credentials of the app's project, or NULL. The check before a
+ * switch asks about stored apps, so there an app's own `pullConfig` comes first. */
+static char *find_pull_secret(const struct mst *m, const struct facts_wish *wish)
+{
+    char *name = NULL;
+    if (wish->is_native) {
+        /* A job has no row. */
+        (void)m->core->query(m->core, MU_Q_APPS, wish->app, note_pull_secret, &name);
+    }
+    size_t group_len = (size_t)(strrchr(wish->app, '/') - wish->app);
+    if (name != NULL || group_len == 0) {
+        return name;
+    }
+    mu_auto_free char *group = plug_copy(wish->app, group_len);
+    return plug_registry_secret(group, wish->image);
+}
+
+/* Give the agent these credentials for this one pull. Returns false after a refusal. */
 static bool add_project_credentials(struct mst *m,
                                     struct mu_http_exchange *x,
                                     const struct facts_wish *wish,
                                     json_t *body)
 {
-    size_t group_len = (size_t)(strrchr(wish->app, '/') - wish->app);
     (void)json_object_del(body, "docker_config");
-    if (group_len == 0 || (!wish->may_pull && !wish->is_fresh)) {
+    mu_auto_free char *name = find_pull_secret(m, wish);
+    if (name == NULL || (!wish->may_pull && !wish->is_fresh)) {
         return true;
     }
-    mu_auto_free char *group = plug_copy(wish->app, group_len);
-    mu_auto_free char *name = plug_registry_secret(group, wish->image);
     struct plug_viewer viewer;
     mst_viewer_init(m, m->host->http_request_of(x), &viewer);
     if (!plug_may(&viewer, MU_ACTION_USE_SECRETS, name)) {
@@ -159,7 +186,9 @@ static const char *prefer_copy(const struct mst *m,
 {
     void *instance;
     const struct plug_pushed_calls *images = plug_pushed_find(m->host, &instance);
-    mu_auto_free char *claim = images != NULL && wish->may_pull && !wish->is_fresh
+    /* Before a switch, it matters only that a task can get the image somewhere. */
+    bool needs_registry = wish->is_fresh && !wish->is_native;
+    mu_auto_free char *claim = images != NULL && wish->may_pull && !needs_registry
                                    ? plug_claim_of(wish->app, wish->image)
                                    : NULL;
     const char *copy = claim != NULL ? images->copy_for(instance, claim, agent_id) : NULL;
@@ -183,12 +212,15 @@ void mst_on_image_facts(void *arg,
     if (body == NULL || !add_project_credentials(m, x, &wish, body)) {
         return;
     }
-    struct agent_choice choice = {.now_ms = m->host->wall_ms(m->host)};
-    (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &choice);
+    struct agent_choice choice = {.now_ms = m->host->wall_ms(m->host),
+                                  .is_named = wish.node != NULL};
+    (void)m->core->query(m->core, MU_Q_AGENTS, wish.node, add_usable_agent, &choice);
     struct mu_strings agents = take_ordered_agents(&choice);
     if (choice.is_incomplete && !wish.may_pull && !wish.is_fresh) {
         /* The client would miss the host that has the image, and download it again. */
         mst_refuse(m, x, 202, "The new leader is still waiting for its agents.");
+    } else if (choice.is_named && agents.count == 0) {
+        mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "The agent is not connected.");
     } else if ((size_t)wish.host >= agents.count) {
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "%zu agents are connected.",
                       agents.count);
@@ -204,6 +236,17 @@ void mst_on_image_facts(void *arg,
     mu_strings_release(&agents);
 }
 
+/* An older agent ignores `native`, so the client must see which store has responded. */
+static void mark_as_native(struct mu_buf *facts)
+{
+    json_auto_t *object = json_loadb(facts->data, facts->len, 0, NULL);
+    if (json_object_set_new(object, "native", json_true()) == 0) {
+        mu_auto_free char *text = json_dumps(object, JSON_COMPACT);
+        mu_buf_clear(facts);
+        (void)mu_buf_puts(facts, text); /* the caller checks the buffer */
+    }
+}
+
 void mst_on_local_image_facts(void *arg,
                               struct mu_http_exchange *x,
                               const struct mu_http_request *req)
@@ -217,10 +260,15 @@ void mst_on_local_image_facts(void *arg,
         return;
     }
     void *instance;
-    const struct plug_facts_calls *docker =
-        m->host->find_interface(m->host, PLUG_FACTS_INTERFACE, &instance);
+    const struct plug_facts_calls *docker = m->host->find_interface(
+        m->host, wish.is_native ? PLUG_NATIVE_FACTS_INTERFACE : PLUG_FACTS_INTERFACE,
+        &instance);
     if (docker == NULL) {
-        mst_refuse(m, x, 501, "The agent runs no Docker containers.");
+        mst_refuse(m, x, 501, "%s",
+                   wish.is_native
+                       ? "The agent lacks the containerizer 'mesos'. Restart it with "
+                         "--containerizers=docker,mesos, which stops no task."
+                       : "The agent runs no Docker containers.");
         return;
     }
     struct mu_buf text;
@@ -233,6 +281,9 @@ void mst_on_local_image_facts(void *arg,
         rc = docker->refresh(instance, wish.image, &text);
     } else {
         rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);
+    }
+    if (rc == 0 && wish.is_native && mu_buf_ok(&text)) {
+        mark_as_native(&text);
     }
     if (rc == 0 && mu_buf_ok(&text)) {
         m->host->http_reply(x, 200, &type, 1, text.data, text.len);

@@ -6,6 +6,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_engine.h"
 #include "apps/app_of_task.h"
+#include "apps/applying/owners.h"
 #include "apps/job_view.h"
 #include "apps/mounts/mounts.h"
 #include "kit/alloc.h"
@@ -21,6 +22,8 @@ struct switch_check {
     struct mu_jw *w;
     struct mu_strings apps; /* those with a task or a volume on the host */
     struct mu_pairs tasks; /* an app's or task's id -> its setting that needs an engine */
+    struct mu_pairs images; /* an app's or job's id -> the image that its tasks get */
+    struct mu_pairs paths;  /* the same ids -> the path to which permissions apply */
 };
 
 static void
@@ -37,6 +40,16 @@ static void note_app(struct switch_check *c, const char *id)
 {
     if (!plug_is_listed(&c->apps, id)) {
         mu_strings_add(&c->apps, id);
+    }
+}
+
+static void note_image(struct switch_check *c, const char *id, const struct mu_app *app)
+{
+    const struct plug_image image = plug_image_at(app, 0);
+    mu_auto_free char *name = plug_image_task_name(&image);
+    if (name != NULL && !plug_only_owns_volumes(app)) {
+        mu_pairs_set(&c->images, id, name);
+        mu_pairs_set(&c->paths, id, app->id);
     }
 }
 
@@ -77,9 +90,7 @@ static void check_app(void *arg, const void *row)
     if (plug_app_needs_engine(app, &setting)) {
         mu_pairs_set(&c->tasks, app->id, mu_buf_str(&setting));
     }
-    if (plug_has_unconfirmed_image(app)) {
-        write_obstacle(c->w, app->id, "image", app->image);
-    }
+    note_image(c, app->id, app);
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
     for (size_t i = 0; i < mounts.count; i++) {
         if (mounts.v[i].kind == PLUG_MOUNT_ANONYMOUS && mounts.v[i].is_writable) {
@@ -116,9 +127,7 @@ static void check_job(struct switch_check *c, const struct plug_job_row *job)
     if (plug_app_needs_engine(job->task, &setting)) {
         mu_pairs_set(&c->tasks, job->id, mu_buf_str(&setting));
     }
-    if (plug_has_unconfirmed_image(job->task)) {
-        write_obstacle(c->w, job->id, "image", job->task->image);
-    }
+    note_image(c, job->id, job->task);
 }
 
 /* Between its runs, a job is on no host. It cannot follow if it shares a volume of this
@@ -178,6 +187,17 @@ void mst_on_runtime_switch(void *arg,
         write_obstacle(&o.w, c.tasks.v[i].key, "setting", c.tasks.v[i].value);
     }
     mu_jw_array_end(&o.w);
+    plug_kv_array(&o.w, "images");
+    for (size_t i = 0; i < c.images.count; i++) {
+        mu_jw_object_begin(&o.w);
+        mu_jw_kv_string(&o.w, "name", c.images.v[i].key);
+        mu_jw_kv_string(&o.w, "app", c.paths.v[i].value);
+        mu_jw_kv_string(&o.w, "image", c.images.v[i].value);
+        mu_jw_object_end(&o.w);
+    }
+    mu_jw_array_end(&o.w);
+    mu_pairs_release(&c.images);
+    mu_pairs_release(&c.paths);
     free(c.hostname);
     mu_strings_release(&c.apps);
     mu_pairs_release(&c.tasks);

@@ -642,9 +642,14 @@ export interface NodePage extends Node {
 export interface RuntimeSwitch {
   obstacles: {
     name: string; // ID of the app or job, or of another framework's task.
-    kind: "setting" | "image" | "anonymous_volume"; // A setting that needs Docker, an image that no registry has confirmed, or an anonymous volume with data, which ends with its container.
-    what: string; // The setting, the image, or the volume's path.
+    kind: "setting" | "anonymous_volume"; // A setting that needs Docker, or an anonymous volume with data, which ends with its container.
+    what: string; // The setting, or the volume's path.
   }[]; // Findings about the apps and tasks on the host.
+  images: {
+    name: string; // ID of the app or job.
+    app: string; // The `app` for that request. For a job, it is the ID as a path.
+    image: string; // Image name, with its pinned digest.
+  }[]; // Images that the new runtime needs. `POST /muster/image-facts` tells whether the host can pull them.
 }
 
 export interface LoadedPlugin {
@@ -835,6 +840,7 @@ export interface ImageFacts {
   built: boolean; // Whether `muster apply` built the image on that host.
   platform?: string; // Platform of the image, such as `linux/amd64`.
   digests?: string[]; // Repository digests of the image.
+  native?: boolean; // Confirms the request's `native`, which agents before 0.6.0 ignore.
 }
 
 export interface Session {
