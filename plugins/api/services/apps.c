@@ -3,6 +3,7 @@
 
 #include "apps/app_of_task.h"
 #include "apps/app_ports.h"
+#include "apps/applying/owners.h"
 #include "apps/compose_service.h"
 #include "apps/task_key.h"
 #include "claims.h"
@@ -270,12 +271,13 @@ static void on_definition(void *arg, const void *row)
 {
     struct svl_catalog *c = arg;
     const struct mu_app *def = ((const struct mu_app_row *)row)->app;
-    if (!def->holds_only) {
+    if (!def->holds_only && !plug_is_retired_owner(def)) {
         define_app(c, def, false);
         note_release(c, row);
         return;
     }
-    /* A holder is no service. A deleted app may have had its id. */
+    /* An app that only owns volumes is no service, so its name is free for an alias. The
+     * service that has had its id ends like a deleted app. */
     const struct svl_app *a = mu_map_get(&c->apps, def->id);
     if (a != NULL && a->def != NULL) {
         define_app(c, a->def, true);
