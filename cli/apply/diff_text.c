@@ -242,8 +242,10 @@ void cli_diff_print_app_notes(struct cli_session *s, const json_t *app)
         cli_hint(s, "Warning: %s loses settings that were added outside the file: %s", id,
                  names);
     }
-    /* An older leader keeps no backup, and neither does an app without a Compose file. */
-    if (target != NULL && json_object_get(target, "after") == NULL) {
+    /* An older leader keeps no backup, and neither does an app without a Compose file.
+     * A service without volumes of its own passes its `backup` to their owners. */
+    if (target != NULL && json_object_get(target, "after") == NULL &&
+        json_is_true(json_object_get(app, "hasVolumes"))) {
         cli_hint(s, "Warning: The backups of %s stop, because the file has no 'backup'.",
                  id);
     }

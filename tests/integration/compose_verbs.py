@@ -18,7 +18,7 @@ import termios
 
 import cluster
 from cluster import check, wait
-from differential_kit import PEER, one_host, prepare_host
+from differential_kit import HOST as HOST_ADDRESS, PEER, one_host, prepare_host
 from registry import Registry, busybox, save_image
 
 DAILY = pathlib.Path(__file__).resolve().parents[1] / "daily"
@@ -189,6 +189,45 @@ def one_command_family_covers_a_life():
             p("restore", "db", "--backup=latest", who="operator")
             wait(lambda: p.ids("db"), "the service runs again")
             check(shell("db", "cat /data/row") == "saved", "the data is back")
+
+
+def a_renamed_service_keeps_its_names_and_its_port():
+    def page(host):
+        return p("exec", "client", "timeout", "3", "wget", "-qO-", f"http://{host}/page", who="operator", status=None).stdout.strip()
+
+    def web(**more):
+        return service("echo served >>/data/page; httpd -p 80 -h /data", volumes=["data:/data"], ports=["8400:80"], container_name="site", **more)
+
+    with Project("rename-a", {"volumes": {"data": {}}}, old=web(), client=service()) as p:
+        p("up", "--wait")
+        del p.services["old"]
+        p.change(new=web(networks={"default": {"aliases": ["old"]}}))
+        p("up", "--wait", "--remove-orphans")
+        for host in "new", "site", f"{HOST_ADDRESS}:8400", "old":
+            wait(lambda: page(host) == "served\nserved", f"the renamed service responds at {host}", 20)
+        p("rollback")
+        wait(lambda: page("old") == "served\nserved\nserved", "after a rollback, the first service has its name again", 20)
+
+
+def a_renamed_service_has_its_backups_under_its_new_name():
+    def advice():
+        return [line for line in muster("status", who="admin", status=None).stdout.splitlines() if "no backup" in line]
+
+    (HOST.dir / "vault").mkdir()
+    muster("backup", "target", "add", "vault", HOST.dir / "vault", who="admin")
+    db = service(volumes=["data:/data"])
+    with Project("rename-b", {"volumes": {"data": {}, "extra": {}}}, old=db) as p:
+        p("up", "--wait")
+        p.services = {"new": db}
+        p.change()
+        p("up", "--wait", "--remove-orphans")
+        check(any("new of the project rename-b" in line for line in advice()), "the status advises a backup for the renamed service", advice())
+        db["x-muster"]["backup"] = {"to": "vault"}
+        for volumes in ["data:/data", "extra:/extra"], ["data:/data"]:
+            p.change(new={**db, "volumes": volumes})
+            said = p("up", "--wait").stderr
+        check("The backups of" not in said and not any("rename-b" in line for line in advice()), "the backups go on without a volume of its own", said, advice())
+        check("is done" in p("backup", "new").stdout, "a dropped volume does not block the backup")
 
 
 def up_leaves_the_watch_and_the_services_to_the_cluster():
@@ -490,16 +529,17 @@ def main():
         for role in "viewer", "deployer", "operator":
             ports = ["--ports=81,8400"] * (role != "viewer")
             token = muster("token", "create", role, f"--role={role}",
-                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts", *ports, who="admin").stdout.strip()
+                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts,/rename-a,/rename-b", *ports, who="admin").stdout.strip()
             USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
                          a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input, one_command_family_covers_a_life,
                          a_service_with_uploads_survives_a_fresh_clone_and_down_volumes, a_deployers_digest_reaches_no_task_of_an_administrator,
-                         the_options_of_existing_scripts_have_their_meaning,
+                         the_options_of_existing_scripts_have_their_meaning, a_renamed_service_keeps_its_names_and_its_port,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
-                                          a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits))
+                                          a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,
+                                          a_renamed_service_has_its_backups_under_its_new_name))
         except SystemExit as end:
             return end.code
 

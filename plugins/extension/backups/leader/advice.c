@@ -6,6 +6,7 @@
 #include "apps/compose/wording.h"
 #include "apps/mounts/mounts.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
 #include "targets/targets.h"
 
 enum { ADVISED_APPS_MAX = 10 };
@@ -15,7 +16,24 @@ struct unsaved_apps {
     const char *principal;
     struct mu_buf *names;
     size_t count;
+    struct mu_strings retired; /* removed services whose volumes have no backup */
 };
+
+static bool is_own_data(const struct plug_mount *m)
+{
+    return m->kind == PLUG_MOUNT_DATA && !m->is_borrowed;
+}
+
+/* The data of a renamed service stays with the app of its former name. */
+static void note_retired(void *arg, const void *row)
+{
+    struct unsaved_apps *u = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (plug_is_retired_owner(app) && app->backup_json == NULL &&
+        plug_has_mount(app, is_own_data)) {
+        mu_strings_add(&u->retired, app->id);
+    }
+}
 
 static void note_unsaved(void *arg, const void *row)
 {
@@ -26,7 +44,8 @@ static void note_unsaved(void *arg, const void *row)
     for (size_t i = 0; app->backup_json == NULL && i < mounts.count; i++) {
         const struct plug_mount *m = &mounts.v[i];
         has_pin |= m->kind == PLUG_MOUNT_PIN && !m->is_borrowed;
-        has_data |= m->kind == PLUG_MOUNT_DATA && !m->is_borrowed;
+        has_data |= m->kind == PLUG_MOUNT_DATA &&
+                    (!m->is_borrowed || plug_is_listed(&u->retired, m->owner));
     }
     /* No file has a place for the backup of a removed service, and a preview drops the
      * backups of its file. */
@@ -50,9 +69,12 @@ void bk_advice_tell(const struct bk_env *env, const struct mu_problem_reader *re
         return;
     }
     MU_AUTO_BUF(names, SIZE_MAX);
-    struct unsaved_apps u = {env->host, reader->principal, &names, 0};
+    struct unsaved_apps u = {
+        .host = env->host, .principal = reader->principal, .names = &names};
     /* The status reports apps that are not loaded. */
+    (void)env->core->query(env->core, MU_Q_APPS, NULL, note_retired, &u);
     (void)env->core->query(env->core, MU_Q_APPS, NULL, note_unsaved, &u);
+    mu_strings_release(&u.retired);
     if (u.count == 0) {
         return;
     }

@@ -4,6 +4,7 @@
 #include <muster/time.h>
 
 #include "apps/applying/owners.h"
+#include "apps/compose/volumes.h"
 #include "kit/administrator.h"
 #include "kit/alloc.h"
 #include "leader/coverage.h"
@@ -429,8 +430,8 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     if (!has_backup && lender != NULL && !plug_has_text(wish, WISH.kind, "move")) {
         return mu_fail(err, MU_E_CONFLICT,
                        "%s has no field 'backup'. Its shared volumes are saved with %s, "
-                       "so name that app",
-                       c->app, lender);
+                       "so name that app: muster volume %s %s",
+                       c->app, lender, plug_get_text(wish, WISH.kind), lender);
     }
     if (!has_backup && plug_get(wish, WISH.of) != NULL) {
         return mu_fail(
@@ -515,6 +516,18 @@ static json_t *homes_of_holders(const struct call *c, const json_t *wish)
     return all;
 }
 
+/* The app's homes would also show the volumes that it has dropped. */
+static bool has_own_data(const struct call *c)
+{
+    bool has = false;
+    struct mu_app *app = bk_app(c->env, c->app);
+    for (size_t i = 0; app != NULL && i < app->disk_count; i++) {
+        has |= !plug_volume_is_pin(app, app->disks[i].container_path);
+    }
+    mu_app_unref(app);
+    return has;
+}
+
 /* Turn the app's homes into those that get an operation. */
 static int
 resolve_wish(const struct call *c, json_t *wish, json_t *homes, struct mu_error *err)
@@ -522,11 +535,7 @@ resolve_wish(const struct call *c, json_t *wish, json_t *homes, struct mu_error 
     json_auto_t *held = homes_of_holders(c, wish);
     int rc = check_app(c, wish, err);
     /* An app with volumes of its own must not look saved when only its holder is. */
-    bool has_own = json_array_size(held) == 0 || rc == 0;
-    for (size_t i = 0; i < json_array_size(homes); i++) {
-        has_own |= bk_coverage_has_data(plug_get(json_array_get(homes, i), HOME.volumes));
-    }
-    if (has_own) {
+    if (json_array_size(held) == 0 || rc == 0 || has_own_data(c)) {
         rc = rc < 0 ? rc : resolve_node(c, wish, err);
         rc = rc < 0 ? rc : choose_homes(c, wish, homes, err);
     } else {
