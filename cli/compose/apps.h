@@ -38,6 +38,7 @@ struct cmp_app {
     /* By the index of the other app: its name is in a value, and it must start first. */
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
     bool is_implied[CMP_SERVICES_MAX]; /* the file does not state that need */
+    const char *named_host;            /* of 'node.hostname =='; NULL: none */
     bool is_job;                       /* see jobs.h */
     const struct cmp_app *lender;   /* the job uses the volumes of this app; NULL: none */
     bool is_left_out;               /* see wishes/part.h */

@@ -168,6 +168,9 @@ write_constraint(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *ru
             field);
         return;
     }
+    if (label == NULL && sign[0] == '=') {
+        a->named_host = mu_arena_printf(&r->arena, "%s", value);
+    }
     MU_AUTO_BUF(pattern, 2 * CMP_TEXT_MAX);
     for (const char *c = value; *c != '\0'; c++) {
         (void)mu_buf_printf(&pattern, "%s%c",

@@ -663,8 +663,38 @@ static json_t *write_lender(struct cmp_apps *all, const char *id)
     return app;
 }
 
+/* Services that share data run on one host. If their constraints name different hosts,
+ * the release would wait for ever. */
+static void check_named_hosts(struct cmp_apps *all)
+{
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        if (a->named_host == NULL || cmp_replicas(a) == 0) {
+            continue;
+        }
+        bool set[CMP_SERVICES_MAX] = {0};
+        set[a - all->v] = true;
+        grow_set(all, set);
+        for (const struct cmp_app *b = a + 1; b < all->v + all->count; b++) {
+            if (set[b - all->v] && b->named_host != NULL && cmp_replicas(b) > 0 &&
+                strcmp(a->named_host, b->named_host) != 0) {
+                cmp_error(
+                    all->r, cmp_get(b->service, "deploy.placement.constraints"),
+                    "'%s' must run on %s, and '%s' on %s, but shared volumes or paths "
+                    "tie "
+                    "them to one host. Name the same host, or give each service its own "
+                    "volume. "
+                    "If each host has its own directory at an absolute path, make that "
+                    "mount 'anywhere' in 'x-muster.mounts'.",
+                    a->service->key, a->named_host, b->service->key, b->named_host);
+                return;
+            }
+        }
+    }
+}
+
 void cmp_holders_write(struct cmp_apps *all, json_t *group)
 {
+    check_named_hosts(all);
     EACH_STORE(store, all)
     {
         const char *id = store->owner;

@@ -190,6 +190,14 @@ def volumes_from_and_jobs_share():
 
 
 def absolute_paths_keep_their_host():
+    def on(host, **more):
+        return {"volumes": ["/srv/data:/data"], "deploy": {"placement": {"constraints": [f"node.hostname == {host}"]}}, **more}
+
+    with project() as p:
+        p.refuses("'a' must run on one, and 'b' on two", "apply", a=on("one"), b=on("two"))
+        p.release(a=on("one"), b=on("two", **wish(["/srv/data:/data"], {"/data": "anywhere"})))
+        check(p.homes() == {"a"} and "borrows" not in p.apps["b"], "with the advice, each host has its own directory", p.apps)
+        p.release(a=on("one"), b=on("one"))
     with project("0.5.0") as p:
         p.release(a=["/srv/a:/a"], b=["/srv/b:/b"], c=["/srv/b/in:/b:ro"], reads=["/srv/r:/r:ro", "/run/docker.sock:/s", "/etc/localtime:/t"],
                   free=wish(["/nfs:/n"], {"/n": "anywhere"}), each={"volumes": ["/srv/e:/e"], "deploy": {"mode": "global"}})
