@@ -201,6 +201,7 @@ static void v1_hierarchies_are_found_one_by_one(void **state)
     put("cpu/cgroup.procs", "");
     put("cpuacct/cgroup.procs", "");
     put("memory/cgroup.procs", "");
+    put("pids/cgroup.procs", "");
     struct nat_layout l;
     struct mu_buf missing;
     detect(&l, &missing);
@@ -208,6 +209,7 @@ static void v1_hierarchies_are_found_one_by_one(void **state)
     assert_false(l.is_v2);
     assert_true(l.has_cpu);
     assert_true(l.has_memory);
+    assert_true(l.has_pids);
     assert_false(l.has_swap);
     assert_string_equal(l.memory + strlen(base), "/memory/a/muster");
     assert_int_equal(access(l.cpuacct, W_OK), 0);
@@ -283,7 +285,8 @@ static void v2_controllers_are_not_enabled_below_a_group_with_processes(void **s
     assert_true(read(fd, text, sizeof(text) - 1) > 0);
     close(fd);
     assert_string_equal(text, "as it was");
-    assert_string_equal(mu_buf_str(&missing), "cpu limits, memory limits");
+    assert_string_equal(mu_buf_str(&missing),
+                        "cpu limits, memory limits, process limits");
     mu_buf_release(&missing);
 }
 
@@ -297,8 +300,30 @@ static void v2_without_controllers_reports_the_missing_limits(void **state)
     assert_true(l.is_v2);
     assert_false(l.has_cpu);
     assert_false(l.has_memory);
-    assert_string_equal(mu_buf_str(&missing), "cpu limits, memory limits");
+    assert_string_equal(mu_buf_str(&missing),
+                        "cpu limits, memory limits, process limits");
     mu_buf_release(&missing);
+}
+
+static void a_process_limit_is_set_only_with_its_controller(void **state)
+{
+    (void)state;
+    put("cgroup.controllers", "pids");
+    /* With a process in the group, the agent does not overwrite the plain file below. */
+    put("a/muster/cgroup.type", "domain\n");
+    put("a/muster/cgroup.procs", "1\n");
+    for (size_t has = 0; has <= 1; has++) {
+        put("a/muster/cgroup.subtree_control", has ? "pids memory\n" : "memory\n");
+        struct nat_layout l;
+        struct mu_buf missing;
+        struct mu_pairs out = {0};
+        detect(&l, &missing);
+        nat_limits_make_docker(&l, "x", &(struct dkr_limits){.pids.value = 9}, &out);
+        assert_int_equal(out.count, has);
+        assert_int_equal(strstr(mu_buf_str(&missing), "process limits") == NULL, has);
+        mu_pairs_release(&out);
+        mu_buf_release(&missing);
+    }
 }
 
 static void no_cgroups_are_used_if_no_hierarchy_is_mounted(void **state)
@@ -440,6 +465,7 @@ int main(void)
         TREE(v2_controllers_are_enabled_for_child_groups),
         TREE(v2_controllers_are_not_enabled_below_a_group_with_processes),
         TREE(v2_without_controllers_reports_the_missing_limits),
+        TREE(a_process_limit_is_set_only_with_its_controller),
         TREE(no_cgroups_are_used_if_no_hierarchy_is_mounted),
         TREE(v2_usage_is_read),
         TREE(v2_ancestors_protect_the_sum_of_their_groups),

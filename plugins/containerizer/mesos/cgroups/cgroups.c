@@ -167,6 +167,10 @@ static void detect_v1(const struct nat_cgroups_config *config,
     find_cpuset(config, out);
     name_v1(config, "devices", out->devices);
     name_v1(config, "pids", out->pids);
+    out->has_pids = out->pids[0] != '\0';
+    if (!out->has_pids) {
+        miss(missing, "process limits", 0);
+    }
 }
 
 /* Return true if the group has processes. Returns false for the top group of the host,
@@ -239,12 +243,16 @@ static void detect_v2(const struct nat_cgroups_config *config,
     (void)plug_read_file(AT_FDCWD, file, text, sizeof(text)); /* on failure, text is "" */
     out->has_cpu = has_word(text, "cpu");
     out->has_memory = has_word(text, "memory");
+    out->has_pids = has_word(text, "pids");
     out->has_swap = out->has_memory && exists(path, "memory.swap.max");
     if (!out->has_cpu) {
         miss(missing, "cpu limits", 0);
     }
     if (!out->has_memory) {
         miss(missing, "memory limits", 0);
+    }
+    if (!out->has_pids) {
+        miss(missing, "process limits", 0);
     }
 }
 
@@ -357,6 +365,7 @@ void nat_cgroups_try(struct nat_layout *layout, struct mu_buf *missing)
         bool is_there = is_usable(layout->unified, true, "cgroups", missing);
         layout->has_cpu = layout->has_cpu && is_there;
         layout->has_memory = layout->has_memory && is_there;
+        layout->has_pids = layout->has_pids && is_there;
         if (!is_there) {
             layout->leave_v2[0] = '\0'; /* leave_v2 is the same root group */
         }

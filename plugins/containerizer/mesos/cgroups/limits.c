@@ -241,8 +241,7 @@ void nat_limits_make_docker(const struct nat_layout *layout,
     if (layout->has_memory) {
         put_docker_memory(layout, id, limits, out_settings);
     }
-    if (limits->pids.value > 0) {
-        /* Without that controller, the write fails, and so does the launch. */
+    if (layout->has_pids && limits->pids.value > 0) {
         put_number(out_settings, layout->is_v2 ? layout->unified : layout->pids, id,
                    "pids.max", limits->pids.value);
     }

@@ -20,8 +20,8 @@
  * may not use it. */
 struct nat_layout {
     bool is_v2;
-    bool has_cpu, has_memory; /* these limits can be set */
-    bool has_swap;            /* the kernel can limit swap */
+    bool has_cpu, has_memory, has_pids; /* these limits can be set */
+    bool has_swap;                      /* the kernel can limit swap */
     /* Parents of the containers' groups, such as "/sys/fs/cgroup/memory/muster". v2 uses
      * only the member `unified`. With v1, cpu and cpuacct may be one hierarchy. Then
      * cpuacct is empty. */
