@@ -95,6 +95,8 @@ def a_running_release_depends_on_no_credentials():
             ask = {"app": "/shop/web", "image": f"{image}@{copy['copy_of']}", "pull": True}
             facts = wait(lambda: (lambda answer: answer[0] != 202 and answer)(c.ask("POST", "/muster/image-facts", ask)), "the first engine inspects the image")
             check(facts[0] == 200, "a deploy learns the image's settings from the copy", facts)
+            if runtime == "native":
+                check("can follow" in s.run(f"node switch {name} docker --dry-run"), "the masters' copy is enough for a switch")
             for app, named, status in ("by-digest", f"{image}@{copy['copy_of']}", 201), ("by-name", copy["name"], 403):
                 answer = c.ask("POST", "/v2/apps", {"id": f"/blog/{app}", "cmd": "true", "mem": 32, "backoffSeconds": 600, "constraints": [["hostname", "IS", name]],
                                                     "container": {"type": "DOCKER", "docker": {"image": named}}})
