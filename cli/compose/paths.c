@@ -25,6 +25,8 @@
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
 enum { UNASKED_MB_MAX = 1024, NAMED_IGNORED_MAX = 5 };
+/* The limits of the search for untracked files that are meant for the cluster. */
+enum { UNTRACKED_BYTES_MAX = 16 * 1024 * 1024, UNTRACKED_READ_MAX = 64 };
 
 /* The kind in the label of a single text that a service may change. */
 #define BOTH_TEXT "both-text"
@@ -38,11 +40,14 @@ struct local_path {
     const struct cmp_node *at;
     MU_VEC(struct cmp_copy_place) mounts;
     bool is_file, is_written, has_volume;
-    bool wants_copies; /* the kind `copies` */
-    bool is_exact;     /* a folder; see copies.h */
-    bool keeps_owner;  /* a new volume gets the owner and mode of the empty directory */
-    bool is_text;      /* see BOTH_TEXT */
-    bool skips_hashes; /* see may_stay_blob() */
+    bool wants_copies;   /* the kind `copies` */
+    bool is_exact;       /* a folder; see copies.h */
+    bool keeps_owner;    /* a new volume gets the owner and mode of the empty directory */
+    bool is_text;        /* see BOTH_TEXT */
+    bool skips_hashes;   /* see may_stay_blob() */
+    bool is_stored_data; /* it counts as `both` only for the files that git tracks */
+    bool has_tracked;    /* such a path has tracked files other than placeholders */
+    const char *untracked; /* a file of such a path that the user may expect to be sent */
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
     struct local_path *root; /* has the volume. NULL: the files are copies */
@@ -431,10 +436,16 @@ static void scan_path(struct path_plan *p, struct local_path *path, bool sends_i
         }
     }
     cmp_json_set(path->order, "sendsBelow", rules);
+    if (path->is_stored_data) {
+        cmp_json_add(path->order, "onlyTracked", json_string(""));
+    }
     for (struct local_path *in = path + 1; in < p->paths.v + p->paths.count; in++) {
         if (cmp_lies_in(in->key, path->key) &&
             (in->kind == PATH_DATA || in->has_volume || starts_empty(p, in))) {
             cmp_json_add(path->order, "skip",
+                         json_string(in->key + strlen(path->key) + 1));
+        } else if (cmp_lies_in(in->key, path->key) && in->is_stored_data) {
+            cmp_json_add(path->order, "onlyTracked",
                          json_string(in->key + strlen(path->key) + 1));
         }
     }
@@ -444,13 +455,13 @@ static void scan_path(struct path_plan *p, struct local_path *path, bool sends_i
 }
 
 /* Most single files are settings. An empty or binary one is for the service to write. */
-static bool looks_like_data(struct path_plan *p, const struct local_path *path)
+static bool looks_like_data(struct path_plan *p, const char *local)
 {
     MU_AUTO_BUF(bytes, COPIED_BYTES_MAX);
     MU_AUTO_BUF(real, CMP_TEXT_MAX);
     bool is_folder;
-    return S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real)) &&
-           (cmp_read(p->r, path->local, &bytes, &is_folder) < 0 || bytes.len == 0 ||
+    return S_ISREG(p->r->world->find(p->r->world->arg, local, &real)) &&
+           (cmp_read(p->r, local, &bytes, &is_folder) < 0 || bytes.len == 0 ||
             strlen(mu_buf_str(&bytes)) != bytes.len);
 }
 
@@ -485,7 +496,7 @@ static bool needs_several_hosts(const struct cmp_app *a)
 static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
 {
     MU_AUTO_BUF(real, CMP_TEXT_MAX);
-    if (looks_like_data(p, path)) {
+    if (looks_like_data(p, path->local)) {
         return PATH_BOTH;
     }
     /* Beside older hosts, a deployer may mount no single file of a volume. */
@@ -527,6 +538,11 @@ path_label(const struct path_plan *p, const char *start, const struct local_path
                            strrchr(volume_name(p, path->key, false), '-') + 1);
 }
 
+static bool names_files(const char *hash)
+{
+    return hash[strspn(hash, "0")] != '\0' && strcmp(hash, PLUG_NO_FILES_YET) != 0;
+}
+
 /* Whether the volume has got files for a stored service. */
 static bool was_sent(const struct path_plan *p, const struct local_path *path)
 {
@@ -534,10 +550,29 @@ static bool was_sent(const struct path_plan *p, const struct local_path *path)
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *labels =
             json_object_get(cmp_stored(p->all, path->mounts.v[i].a), "labels");
-        const char *hash = cli_text(labels, path_label(p, PLUG_LABEL_FILES, path));
-        was |= hash[strspn(hash, "0")] != '\0';
+        was |= names_files(cli_text(labels, path_label(p, PLUG_LABEL_FILES, path)));
     }
     return was;
+}
+
+static void report_scan_error(struct path_plan *p, const struct local_path *path)
+{
+    const char *error = cli_text(path->scan, "error"),
+               *target = cmp_text(path->at, "target", "");
+    if (path->kind == PATH_DATA || error[0] == '\0') {
+        return;
+    }
+    cmp_error(
+        p->r, path->at,
+        "%s If '%s' is the service's data, write 'x-muster: {mounts: {%s: data}}'.%s%s",
+        error, path->key, target,
+        json_is_true(json_object_get(path->scan, "isTooLarge"))
+            ? " Otherwise put it into the image, or allow more there with {size: 5g}, in "
+              "a volume that ties its services to one host."
+            : "",
+        json_is_true(json_object_get(path->order, "sendsIgnored")) && !path->is_file
+            ? " {sendIgnored: false} leaves out what git ignores."
+            : "");
 }
 
 static void scan_for_kind(struct path_plan *p, struct local_path *path)
@@ -568,22 +603,7 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
          (path->kind == PATH_FILES && path->has_volume))) {
         scan_path(p, path, true);
     }
-    const char *error = cli_text(path->scan, "error"),
-               *target = cmp_text(path->at, "target", "");
-    if (path->kind == PATH_DATA || error[0] == '\0') {
-        return;
-    }
-    cmp_error(
-        p->r, path->at,
-        "%s If '%s' is the service's data, write 'x-muster: {mounts: {%s: data}}'.%s%s",
-        error, path->key, target,
-        json_is_true(json_object_get(path->scan, "isTooLarge"))
-            ? " Otherwise put it into the image, or allow more there with {size: 5g}, in "
-              "a volume that ties its services to one host."
-            : "",
-        json_is_true(json_object_get(path->order, "sendsIgnored")) && !path->is_file
-            ? " {sendIgnored: false} leaves out what git ignores."
-            : "");
+    report_scan_error(p, path);
 }
 
 /* The agent gives a volume to the user that the container starts as, unless that is root.
@@ -733,6 +753,121 @@ static void complete_scan(struct path_plan *p, struct local_path *path)
     }
 }
 
+/* Such a file only keeps an empty directory in git. */
+static bool is_placeholder(const char *file)
+{
+    const char *slash = strrchr(file, '/'), *name = slash != NULL ? slash + 1 : file;
+    return strcmp(name, ".gitkeep") == 0 || strcmp(name, ".gitignore") == 0 ||
+           strcmp(name, ".keep") == 0;
+}
+
+static bool has_only_placeholders(const struct local_path *path)
+{
+    size_t i;
+    const json_t *file;
+    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
+        if (!is_placeholder(json_string_value(file))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns an untracked file that git does not ignore, or NULL if those files look like a
+ * local database, uploads or logs. Settings and pages are small, and mostly text. */
+static const char *find_untracked_text(struct path_plan *p, const struct local_path *path)
+{
+    size_t i, texts = 0, others = 0;
+    const json_t *file;
+    const char *first = NULL;
+    json_auto_t *order = json_deep_copy(path->order), *tracked = json_object();
+    (void)json_object_del(order, "onlyTracked");
+    cmp_json_set(order, "skipsHashes", json_true());
+    cmp_json_set(order, "maxBytes",
+                 json_integer(cli_integer(path->scan, "bytes") + UNTRACKED_BYTES_MAX));
+    json_auto_t *scan = p->r->world->scan(p->r->world->arg, order);
+    if (json_object_get(scan, "error") != NULL) {
+        return NULL;
+    }
+    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
+        cmp_json_set(tracked, json_string_value(file), json_true());
+    }
+    json_array_foreach (json_object_get(scan, "files"), i, file) {
+        const char *name = json_string_value(file);
+        if (texts + others == UNTRACKED_READ_MAX || is_placeholder(name) ||
+            json_object_get(tracked, name) != NULL) {
+            continue;
+        }
+        if (strstr(name, ".log") != NULL ||
+            looks_like_data(p,
+                            mu_arena_printf(&p->r->arena, "%s/%s", path->local, name))) {
+            others++;
+        } else if (texts++ == 0) {
+            first = mu_arena_strdup(&p->r->arena, name);
+        }
+    }
+    return texts > 2 * others ? first : NULL;
+}
+
+/* The path's files label in any stored service, or "". A hash of files has priority. */
+static const char *stored_files_label(struct path_plan *p, const struct local_path *path)
+{
+    const char *label = path_label(p, PLUG_LABEL_FILES, path), *found = "";
+    const json_t *const lists[] = {p->all->cluster->apps, p->all->cluster->jobs};
+    for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
+        const json_t *stored;
+        json_array_foreach (lists[k], i, stored) {
+            const char *hash = cli_text(json_object_get(stored, "labels"), label);
+            found = hash[0] != '\0' && !names_files(found) ? hash : found;
+        }
+    }
+    return found;
+}
+
+/* A volume that is created for a further instance would start without the files. */
+static bool has_volume_per_instance(struct path_plan *p, const struct local_path *path)
+{
+    const json_t *keeper =
+        cmp_store_keeper(p->all, volume_name(p, path->key, false), NULL);
+    bool has = false;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const struct cmp_app *a = path->mounts.v[i].a;
+        has |= cli_is(keeper, "id", a->id) &&
+               (cmp_replicas(a) > 1 || needs_several_hosts(a));
+    }
+    return has;
+}
+
+/* A deployed directory of data gets the files that git tracks. It needs the label from
+ * label_data(), because nothing else shows that these files are newer than its deploy. */
+static void review_data(struct path_plan *p, struct local_path *path)
+{
+    path->is_stored_data = true;
+    scan_path(p, path, false);
+    bool has_failed = json_object_get(path->scan, "error") != NULL;
+    path->has_tracked = has_failed
+                            ? json_is_true(json_object_get(path->scan, "hasTracked"))
+                            : !has_only_placeholders(path);
+    if (path->scan != NULL && !has_failed) {
+        path->untracked = find_untracked_text(p, path);
+    }
+    const char *hash = stored_files_label(p, path);
+    /* Once it has files, a checkout that lacks them must not change its definition. */
+    bool gets_files =
+        names_files(hash) || (path->has_tracked && !has_failed && hash[0] != '\0' &&
+                              !has_volume_per_instance(p, path));
+    if (!gets_files) {
+        json_decref(mu_steal(&path->order));
+        json_decref(mu_steal(&path->scan));
+        return;
+    }
+    path->kind = PATH_BOTH;
+    if (file_count(path) > 0 || has_failed) {
+        (void)stays_in_project(p, path); /* it reports its error */
+        report_scan_error(p, path);
+    }
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
@@ -747,6 +882,9 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
                       "'%s' is a file, so it cannot be 'data'. Write "
                       "'both' in 'x-muster.mounts'.",
                       path->key);
+        } else if (!path->is_file && path->wished == PATH_OPEN &&
+                   path->mounts.count > 0) {
+            review_data(p, path);
         }
         return;
     }
@@ -974,13 +1112,15 @@ static void choose_root(struct path_plan *p, struct local_path *path)
             path->root = out->root;
         }
     }
-    if (path->root != NULL && path->root->kind == PATH_DATA) {
+    if (path->root != NULL &&
+        (path->root->kind == PATH_DATA || path->root->is_stored_data)) {
         if (path->wished == PATH_FILES || path->wished == PATH_BOTH) {
             cmp_error(p->r, path->at,
                       "'%s' is inside '%s', which is data. Make that 'both'.", path->key,
                       path->root->key);
         }
-        path->kind = PATH_DATA;
+        path->kind = path->root->kind == PATH_DATA ? PATH_DATA : path->kind;
+        path->is_stored_data = !path->is_file;
     }
     if (path->root != NULL) {
         path->root = path->kind != PATH_DATA && starts_empty(p, path) ? path : path->root;
@@ -995,14 +1135,44 @@ static void choose_root(struct path_plan *p, struct local_path *path)
 
 /* ---- the result ---- */
 
+static void warn_of_unsent(struct path_plan *p, const struct local_path *path)
+{
+    const char *target = cmp_text(path->at, "target", "");
+    if (path->root == NULL || path->root->wished == PATH_DATA) {
+        return;
+    }
+    if (path->has_tracked && path->kind == PATH_DATA) {
+        cmp_warn(
+            p->r, path->at,
+            "The files that git tracks in '%s' are not sent, because the directory "
+            "was deployed as data. To send all its files that git does not ignore, "
+            "write 'x-muster: {mounts: {%s: both}}'. To send none, write 'data' there.",
+            path->key, target);
+    } else if (path->untracked != NULL) {
+        cmp_warn(p->r, path->at,
+                 "'%s/%s' is not sent, because '%s' was deployed as data, and gets only "
+                 "files that git tracks. Add the file to git, or write 'x-muster: "
+                 "{mounts: {%s: both}}' to send untracked files too. To send none, write "
+                 "'data' there.",
+                 path->key, path->untracked, path->key, target);
+    }
+}
+
+/* The kind in its label. No later deploy may take local data for the project's files. */
+static enum path_kind lasting_kind(const struct local_path *path)
+{
+    return path->is_stored_data ? PATH_DATA : path->kind;
+}
+
 static void explain_path(struct path_plan *p, const struct local_path *path)
 {
     static const char *const meanings[] = {
         "", "'files': a read-only copy, which each deploy updates",
         "'both': a volume that starts with the local files and gets their changes",
-        "'data': a volume that gets no local files"};
+        "'data': a volume that starts empty"};
     const char *target = cmp_text(path->at, "target", "");
-    bool is_new = cli_integer(p->stored, path->key) != path->kind;
+    bool is_new = cli_integer(p->stored, path->key) != lasting_kind(path);
+    warn_of_unsent(p, path);
     if (has_withheld(path) && path->mounts.count > 0 &&
         json_object_get(p->wished_sends, path->key) == NULL &&
         (path->kind != PATH_DATA || (path->root == path && path->wished == PATH_OPEN))) {
@@ -1037,10 +1207,11 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
 
 static const char *kind_text(const struct path_plan *p, const struct local_path *path)
 {
-    return mu_arena_printf(
-        &p->r->arena, "%s %s",
-        path->is_text && path->kind == PATH_BOTH ? BOTH_TEXT : path_kinds[path->kind],
-        path->key);
+    return mu_arena_printf(&p->r->arena, "%s %s",
+                           path->is_text && path->kind == PATH_BOTH
+                               ? BOTH_TEXT
+                               : path_kinds[lasting_kind(path)],
+                           path->key);
 }
 
 static struct cmp_store *store_of(struct path_plan *p, const struct local_path *path)
@@ -1064,29 +1235,13 @@ static bool needs_frame(const struct local_path *path)
            json_array_size(json_object_get(path->scan, "entries")) > 0;
 }
 
-/* Such files only keep an empty directory in git. */
-static bool has_only_placeholders(const struct local_path *path)
-{
-    size_t i;
-    const json_t *file;
-    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-        const char *name = json_string_value(file), *slash = strrchr(name, '/');
-        name = slash != NULL ? slash + 1 : name;
-        if (strcmp(name, ".gitkeep") != 0 && strcmp(name, ".gitignore") != 0 &&
-            strcmp(name, ".keep") != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static uint32_t described_kind(const struct local_path *path)
 {
     if (path->kind == PATH_FILES) {
         return MU_COMPOSE_FILES;
     }
-    bool is_empty =
-        path->kind == PATH_DATA || needs_frame(path) || has_only_placeholders(path);
+    bool is_empty = lasting_kind(path) == PATH_DATA || needs_frame(path) ||
+                    has_only_placeholders(path);
     return is_empty ? MU_COMPOSE_DATA : MU_COMPOSE_BOTH;
 }
 
@@ -1110,6 +1265,8 @@ static void write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "before", json_object());
     cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
+    /* The service may rely on the owner that the agent has given the volume. */
+    cmp_json_set(path->order, "keepsTop", json_boolean(path->is_stored_data));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     (void)json_array_append_new(p->all->out->folders, json_incref(path->order));
 }
@@ -1146,6 +1303,32 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
                  waits ? json_string(old) : json_incref(hash));
 }
 
+/* Record that git tracks nothing in a directory of data, for review_data(). That is not
+ * worth a restart, or another run of a job. */
+static void
+label_data(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
+{
+    const char *label = path_label(p, PLUG_LABEL_FILES, path);
+    const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
+    bool is_kept = old[0] != '\0' && !names_files(old);
+    bool is_empty = !path->is_file && !path->has_tracked && has_only_placeholders(path);
+    if (!is_kept &&
+        (!is_empty || path->wished == PATH_DATA || path->root->wished == PATH_DATA ||
+         !(a->is_job ? cmp_is_new(p->all, a) : cmp_rides_along(p->all, a, false)))) {
+        return;
+    }
+    const char *value = is_kept ? old : PLUG_NO_FILES_YET;
+    cmp_json_set(json_object_get(a->json, "labels"), label, json_string(value));
+    /* The directory around it may get files. Each of its versions needs all labels. */
+    json_t *labels = json_object_get(path->root->order, "labels");
+    if (labels != NULL && path->root->kind != PATH_DATA) {
+        cmp_json_set(labels, label, json_string(value));
+        (void)json_object_set(
+            json_object_get(path->root->order, "before"), label,
+            json_object_get(json_object_get(cmp_stored(p->all, a), "labels"), label));
+    }
+}
+
 static void mount_path(struct path_plan *p,
                        struct cmp_app *a,
                        struct cmp_node *entry,
@@ -1171,6 +1354,8 @@ static void mount_path(struct path_plan *p,
         }
         if (path->kind != PATH_DATA) {
             label_files(p, a, path);
+        } else {
+            label_data(p, a, path);
         }
     } else if (path->pack != NULL) {
         cmp_blobs_mark(p->all, entry, path->pack);

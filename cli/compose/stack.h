@@ -74,6 +74,8 @@ struct cli_stack {
      *   project        the project's directory
      *   skip           the paths below it that are not sent
      *   sendsIgnored   also send what git ignores. "sendsBelow" has that for each path
+     *   onlyTracked    the paths below it of which only tracked files are sent; "": all
+     *   keepsTop       the volume keeps its owner and mode, even if it is empty
      *   services       the ids of the services that mount it
      *   labels, before the services' new and stored hashes of its files
      *   onlyFrame      an empty volume gets the paths, but no content

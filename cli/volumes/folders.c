@@ -456,7 +456,8 @@ static int write_record(struct folder_sync *y, bool is_done)
 static void give_top(struct folder_sync *y)
 {
     struct cli_entries here = {0}, there = {0};
-    if (cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0 &&
+    if (!json_is_true(json_object_get(y->folder, "keepsTop")) &&
+        cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0 &&
         cli_end_ask(&y->scan->end, &(struct vf_entry){.kind = VF_STAT}, &here) ==
             CLI_DONE) {
         cli_scan_settle_mode(y->scan, y->folder, here.v);

@@ -122,8 +122,10 @@ static json_t *changed_files_labels(const json_t *before, const json_t *after)
     json_object_foreach (json_object_get(after, "labels"), key, hash) {
         mu_auto_free char *name = mu_xstrdup(key);
         mu_auto_free char *value = mu_xstrdup(json_string_value(hash));
+        const char *old = cli_text(json_object_get(before, "labels"), key);
+        /* Without the label, no files were sent either. */
         if (plug_is_files_label(&(struct mu_pair){name, value}) &&
-            !cli_is(json_object_get(before, "labels"), key, value)) {
+            strcmp(old[0] != '\0' ? old : PLUG_NO_FILES_YET, value) != 0) {
             (void)json_object_set(changed, key, hash);
         }
     }

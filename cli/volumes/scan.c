@@ -39,6 +39,19 @@ bool cli_scan_skips(const json_t *folder, const char *path)
 
 /* ---- git ---- */
 
+static bool
+is_local_data(const struct cli_scan *scan, const json_t *folder, const char *path)
+{
+    size_t i;
+    const json_t *one;
+    bool is_in_data = false;
+    json_array_foreach (json_object_get(folder, "onlyTracked"), i, one) {
+        const char *data = json_string_value(one);
+        is_in_data |= data[0] == '\0' || is_path_in(path, data);
+    }
+    return is_in_data && json_object_get(scan->tracked, path) == NULL;
+}
+
 static bool is_in_repository(const char *folder)
 {
     mu_auto_free char *path = realpath(folder, NULL);
@@ -288,7 +301,8 @@ static void scan_directory(struct cli_scan *scan,
         const struct vf_entry *e = &all.v[i];
         const char *name = e->path + strlen(at) + (at[0] != '\0');
         const json_t *count = json_object_get(counted, e->path);
-        if (strcmp(name, ".git") == 0 || cli_scan_skips(folder, e->path)) {
+        if (strcmp(name, ".git") == 0 || cli_scan_skips(folder, e->path) ||
+            is_local_data(scan, folder, e->path)) {
             continue;
         }
         if (counted != NULL && count == NULL && !takes_unnamed(scan, folder, e)) {
@@ -403,7 +417,7 @@ static json_t *copy_scan_rules(const json_t *folder)
 {
     static const char *const keys[] = {"folder",       "only",       "skip",
                                        "sendsIgnored", "sendsBelow", "maxBytes",
-                                       "skipsHashes"};
+                                       "skipsHashes",  "onlyTracked"};
     json_t *rules = json_object();
     for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
         (void)json_object_set_new(rules, keys[i],
@@ -535,6 +549,8 @@ static json_t *encode_scan(const struct cli_scan *scan)
         json_pack("{soso*sIsOsbso*}", "files", files, "entries", entries, "bytes",
                   (json_int_t)scan->bytes, "withheld", scan->withheld, "isTooLarge",
                   scan->is_too_large, "error", json_string_nocheck(scan->error));
+    (void)json_object_set_new(result, "hasTracked",
+                              json_boolean(json_object_size(scan->tracked) > 0));
     if (!scan->skips_hashes) {
         encode_scan_hashes(scan, result);
     }

@@ -55,6 +55,7 @@ void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *path
  *              "isExtra" for one that git ignores beside files that it does not
  *   "files", "bytes", "hash"  of the files and links
  *   "plainHash"  the hash without the extra ones. "skipsHashes" omits both hashes
+ *   "hasTracked"  whether git tracks a file there, even if an error has ended the scan
  *   "withheld", "isTooLarge", "error"  see struct cli_scan
  * The modes are still the checkout's, with "isTracked" for cli_mode_to_deploy(). */
 json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder);

@@ -367,6 +367,27 @@ def a_deploy_deletes_only_tracked_files():
         has((set(texts(volume)), texts(volume)["old/photo.jpg"]), (files, "2"), "without git, files are updated but not deleted")
 
 
+def files_that_are_committed_later_arrive():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./conf:/c", command=["sh", "-c", "cat /c/rule >/seen; exec sleep 900"]))
+        r.git("init")
+        r.up()
+        volume = directory(c, "dir-")
+        os.chown(volume, 1234, 1234)
+        put(r.dir, {"conf/rule": "deny", "conf/local.db": "\0"})
+        r.git("add", "conf/rule")
+        r.up()
+        has((r.run("compose exec web cat /seen", 0), texts(volume), volume.stat().st_uid), ("deny", {"rule": "deny"}, 1234), "the service starts with the tracked file")
+        put(volume, {"rows": "service"})
+        r.run("app rollback shop/web", 0)
+        has(texts(volume), {"rows": "service"}, "a rollback takes only that file back")
+        r.write("conf/rows", "laptop")
+        r.git("add", "conf/rows")
+        r.up("The service has changed", code=5)
+        has(texts(volume), {"rows": "service"}, "a tracked file replaces no data")
+
+
 def a_restart_names_the_files_that_it_would_not_send():
     with Cluster() as c:
         r = Shop(c)
@@ -406,6 +427,7 @@ def a_run_says_how_to_fetch_its_files():
 
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
+        files_that_are_committed_later_arrive,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,

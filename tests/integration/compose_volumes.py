@@ -247,6 +247,37 @@ def folders_keep_their_kind():
             p.refuses(words, a=wish(["./x:/x"], mounts))
 
 
+def a_directory_of_data_gets_only_tracked_files():
+    def git(*words):
+        subprocess.run(["git", *words], cwd=p.folder, check=True, capture_output=True)
+
+    def changed():
+        before = dict(p.apps)
+        return p.release(**file), {name for name in before if without_description(before[name]) != without_description(p.apps[name])}
+
+    with project() as p:
+        p.put("site/index")
+        file = dict(conf=["./conf:/c"], db=["./db:/d"], fixed=wish(["./fixed:/f"], {"/f": "data"}), old=["./old:/o"], site=["./site:/s", "./site/extra:/s/extra"])
+        p.release(**file)
+        p.apps["old"]["labels"] = {key: value for key, value in p.apps["old"]["labels"].items() if "_FILES_" not in key}  # as an older version has stored it
+        check(p.run("diff", **file) in (0, 7) and p.sent["old"] == p.apps["old"], "an upgrade changes nothing", p.sent)
+        for name in "conf/rule", "conf/second", "conf/third", "fixed/rule", "old/rule", "site/extra/rule", "site/extra/second", "db/.gitkeep", "db/server.log":
+            p.put(name)
+        for name in "db/local.db", "conf/upload", "site/extra/upload":
+            p.put(name, "\0")
+        said, names = changed()
+        check(not names and "'./conf/rule' is not sent" in said and "{/c: both}" in said, "without git, the settings are named", names, said)
+        check("./db" not in said and "./fixed" not in said, "a database and an explicit kind are not", said)
+        git("init")
+        git("add", "*rule", "db/.gitkeep")
+        said, names = changed()
+        check(names == {"conf", "site"} and "+ rule" in said and "+ extra/rule" in said, "tracked files restart their services", names, said)
+        check("upload" not in said and "+ second" not in said and "+ extra/second" not in said, "untracked files stay here", said)
+        check("git tracks in './old' are not sent" in said and "./db" not in said, "a directory of an older version gets a warning instead", said)
+        shutil.rmtree(p.folder / ".git")
+        check("conf" not in changed()[1], "a checkout without git takes nothing back")
+
+
 def apply_stops_before_a_loss():
     with project("0.5.0") as p:
         p.release("diff --network=bridge", a=["/x"], db={"image": "db-slow"}, safe={"image": "db", "volumes": ["v:/var/db"]})
@@ -302,4 +333,5 @@ def a_backup_goes_to_the_app_that_has_the_volume():
 
 if __name__ == "__main__":
     cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
-                 a_mount_moves_only_from_a_stopped_service, folders_keep_their_kind, apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)
+                 a_mount_moves_only_from_a_stopped_service, folders_keep_their_kind, a_directory_of_data_gets_only_tracked_files,
+                 apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)

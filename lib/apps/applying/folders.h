@@ -13,6 +13,9 @@
 #define PLUG_SENT ".muster-sent"
 /* Begins a label whose value is the hash of the project's files at one mounted path. */
 #define PLUG_LABEL_FILES "MUSTER_COMPOSE_FILES_"
+/* The value of that label for a directory of data that has got no files yet. Unlike the
+ * hash 0 it names a version, so a rollback takes the first files back. */
+#define PLUG_NO_FILES_YET "none"
 
 /* A path without files has the hash 0, and asks nothing of its volume. */
 static inline bool plug_is_files_label(const struct mu_pair *label)
