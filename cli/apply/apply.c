@@ -38,8 +38,7 @@ static int plan_and_review(struct cli_applying *a, bool *out_files_differ)
     if (status != CLI_DONE) {
         return status;
     }
-    return cli_folders_check(a->s, a->sources.stack.folders, a->sources.stack.scans,
-                             out_files_differ);
+    return cli_planning_check_files(a, out_files_differ);
 }
 
 /* Also without a change, because the masters may have lost an image. */
@@ -138,11 +137,21 @@ static int attempt_until_settled(struct cli_applying *a)
 {
     struct cli_session *s = a->s;
     json_auto_t *lines = json_object(), *earlier = json_object();
-    s->attempt_lines = s->project != NULL ? lines : NULL;
+    const bool is_project = s->project != NULL;
+    s->attempt_lines = lines;
     s->earlier_lines = earlier;
+    size_t known = 0;
     int status;
     while ((status = attempt_change(a)) == CLI_START_OVER) {
-        (void)json_object_update(earlier, lines);
+        bool adds_restarts = json_object_size(a->sources.repaired) > known;
+        if (is_project || adds_restarts) {
+            (void)json_object_update(earlier, lines);
+        }
+        /* Another command may have brought the files, and restarted their services. */
+        if (!adds_restarts && !a->has_sent_files) {
+            (void)json_object_clear(a->sources.repaired); /* it may be absent */
+        }
+        known = json_object_size(a->sources.repaired);
         cli_planning_forget(a);
     }
     s->attempt_lines = s->earlier_lines = NULL;

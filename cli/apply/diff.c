@@ -13,7 +13,6 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "cli/volumes/folders.h"
 
 /* Scripts run `diff` to learn whether the cluster matches the files. A default that an
  * upgrade has brought is shown, but it is no such difference. */
@@ -65,11 +64,8 @@ static void print_diff_text(struct cli_applying *a, bool has_same_files)
     (void)cli_gateways_check(s, a->sources.stack.group, a->diff);
 }
 
-static int show_plan_as_diff(struct cli_applying *a)
+static int show_plan_as_diff(struct cli_applying *a, int status, bool files_differ)
 {
-    bool files_differ = false;
-    int status = cli_folders_check(a->s, a->sources.stack.folders, a->sources.stack.scans,
-                                   &files_differ);
     bool differs = differs_from_files(a) || files_differ;
     json_t *jobs = json_object_get(a->job_diff, "jobs");
     if (json_array_size(jobs) > 0) {
@@ -87,14 +83,31 @@ static int show_plan_as_diff(struct cli_applying *a)
     return status == CLI_DONE && differs ? CLI_DIFFERENT : status;
 }
 
+/* A further plan prints only its new warnings and files. */
+static int plan_and_show(struct cli_applying *a)
+{
+    struct cli_session *s = a->s;
+    json_auto_t *lines = json_object(), *earlier = json_object();
+    bool files_differ = false;
+    int planned, checked;
+    s->attempt_lines = lines;
+    s->earlier_lines = earlier;
+    do {
+        (void)json_object_update(earlier, lines);
+        cli_planning_forget(a);
+        planned = cli_planning_run(a);
+        checked =
+            planned == CLI_DONE ? cli_planning_check_files(a, &files_differ) : CLI_DONE;
+    } while (checked == CLI_START_OVER);
+    s->attempt_lines = s->earlier_lines = NULL;
+    return planned == CLI_DONE ? show_plan_as_diff(a, checked, files_differ) : planned;
+}
+
 int cli_diff(struct cli_session *s)
 {
     struct cli_applying a = {.s = s, .method = &cli_submission, .is_diff = true};
     s->mode = CLI_MODE_COMPARE;
-    int status = cli_planning_run(&a);
-    if (status == CLI_DONE) {
-        status = show_plan_as_diff(&a);
-    }
+    int status = plan_and_show(&a);
     cli_planning_forget(&a);
     cli_sources_release(&a.sources);
     return status;

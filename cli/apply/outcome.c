@@ -244,13 +244,6 @@ int cli_outcome_await(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
-    if (a->has_sent_files && !cli_applying_changes(a) &&
-        !cli_applying_only_prepares_run(a)) {
-        cli_hint(s,
-                 "Warning: Files have changed, but no definition has, so no service "
-                 "restarts. If one has read the old files: muster %s",
-                 s->wishes != NULL ? "compose restart SERVICE" : "app restart APP");
-    }
     json_auto_t *doubted = warn_of_lost_hosts(s, answer);
     if (json_object_size(deployments) > 0) {
         if (!cli_applying_changes(a) && !s->wants_json) {
@@ -263,7 +256,7 @@ int cli_outcome_await(struct cli_applying *a)
                                     : cli_applying_changes(a) ? "done"
                                                               : "unchanged"));
     } else if (!has_failed && !cli_applying_only_prepares_run(a)) {
-        cli_say_done(s, cli_applying_changes(a));
+        cli_say_done(s, cli_applying_changes(a) || a->has_sent_files);
     }
     return status == CLI_DONE && has_failed ? CLI_FAILED : status;
 }

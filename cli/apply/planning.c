@@ -10,6 +10,7 @@
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/volumes/folders.h"
 
 static void forget_responses(struct cli_applying *a)
 {
@@ -134,4 +135,17 @@ int cli_planning_run(struct cli_applying *a)
     }
     cli_corrected_mark(&a->sources.stack, a->diff, a->job_diff);
     return status;
+}
+
+int cli_planning_check_files(struct cli_applying *a, bool *out_differ)
+{
+    struct cli_sources *all = &a->sources;
+    if (all->repaired == NULL) {
+        all->repaired = json_object();
+    }
+    size_t known = json_object_size(all->repaired);
+    int status = cli_folders_check(a->s, all->stack.folders, all->stack.scans,
+                                   all->repaired, out_differ);
+    return status == CLI_DONE && json_object_size(all->repaired) > known ? CLI_START_OVER
+                                                                         : status;
 }

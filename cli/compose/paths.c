@@ -3,6 +3,7 @@
 #include "cli/compose/paths.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 
 #include "apps/applying/folders.h"
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "base/utf8.h"
 #include "cli/compose/blobs.h"
 #include "cli/compose/carried.h"
@@ -30,6 +32,9 @@ enum { UNTRACKED_BYTES_MAX = 16 * 1024 * 1024, UNTRACKED_READ_MAX = 64 };
 
 /* The kind in the label of a single text that a service may change. */
 #define BOTH_TEXT "both-text"
+/* Begins a label that counts the deploys which have written a path's files although its
+ * files label stayed the same. */
+#define LABEL_REPAIRS "MUSTER_COMPOSE_REPAIRS_"
 
 enum path_kind { PATH_OPEN, PATH_FILES, PATH_BOTH, PATH_DATA };
 static const char *const path_kinds[] = {"", "files", "both", "data"};
@@ -838,8 +843,9 @@ static bool has_volume_per_instance(struct path_plan *p, const struct local_path
     return has;
 }
 
-/* A deployed directory of data gets the files that git tracks. It needs the label from
- * label_data(), because nothing else shows that these files are newer than its deploy. */
+/* A deployed directory of data gets the files that git tracks. Without the label from
+ * label_data(), an older version may have left these files out, and an upgrade must not
+ * send them. */
 static void review_data(struct path_plan *p, struct local_path *path)
 {
     path->is_stored_data = true;
@@ -1263,6 +1269,7 @@ static void write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "volume", json_string(store->name));
     cmp_json_set(path->order, "labels", json_object());
     cmp_json_set(path->order, "before", json_object());
+    cmp_json_set(path->order, "deployed", json_object());
     cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     /* The service may rely on the owner that the agent has given the volume. */
@@ -1301,6 +1308,47 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
                           json_object_get(json_object_get(stored, "labels"), label));
     cmp_json_set(json_object_get(a->json, "labels"), label,
                  waits ? json_string(old) : json_incref(hash));
+}
+
+/* The files label cannot restart a service if only the volume's files were outdated. A
+ * holder stores the count before the files are written. So the restart stays due if the
+ * command is interrupted, or leaves a service out. */
+static void label_repairs(struct path_plan *p,
+                          struct cmp_app *a,
+                          const struct local_path *path,
+                          const char *below)
+{
+    const char *files_label = path_label(p, PLUG_LABEL_FILES, path);
+    const char *label = path_label(p, LABEL_REPAIRS, path);
+    const json_t *order = path->root->order;
+    const json_t *hash = json_object_get(json_object_get(order, "labels"), files_label);
+    const json_t *app;
+    uint64_t count = 0, stored;
+    size_t i;
+    json_array_foreach (p->all->cluster->apps, i, app) {
+        const json_t *labels = json_object_get(app, "labels");
+        if (mu_parse_u64(cli_text(labels, label), &stored, NULL) == 0 && stored > count) {
+            count = stored;
+        }
+        if (json_equal(json_object_get(labels, files_label), hash)) {
+            cmp_json_set(json_object_get(order, "deployed"), files_label,
+                         json_string(below));
+        }
+    }
+    count += json_object_get(p->all->repaired, files_label) != NULL;
+    if (count == 0) {
+        return;
+    }
+    const char *text = mu_arena_printf(&p->r->arena, "%" PRIu64, count);
+    struct cmp_store *store = store_of(p, path);
+    if (json_is_true(
+            json_object_get(cmp_store_keeper(p->all, store->name, NULL), "holdsOnly"))) {
+        cmp_put_text(p->r, store->labels, label, text);
+    }
+    /* A job reads the files at each run. */
+    if (!a->is_job) {
+        cmp_json_set(json_object_get(a->json, "labels"), label, json_string(text));
+    }
 }
 
 /* Record that git tracks nothing in a directory of data, for review_data(). That is not
@@ -1354,6 +1402,7 @@ static void mount_path(struct path_plan *p,
         }
         if (path->kind != PATH_DATA) {
             label_files(p, a, path);
+            label_repairs(p, a, path, below);
         } else {
             label_data(p, a, path);
         }

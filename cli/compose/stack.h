@@ -78,6 +78,8 @@ struct cli_stack {
      *   keepsTop       the volume keeps its owner and mode, even if it is empty
      *   services       the ids of the services that mount it
      *   labels, before the services' new and stored hashes of its files
+     *   deployed       a label that a stored app has with the new hash -> its path below
+     *                  the folder, or "."
      *   onlyFrame      an empty volume gets the paths, but no content
      *   writtenFiles   the keys are the files with writable mounts of their own
      *   readOnly, maxBytes */

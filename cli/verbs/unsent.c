@@ -243,7 +243,7 @@ static void compare_folder(struct file_comparison *c, json_t *folder, const json
         return;
     }
     json_auto_t *one = json_pack("[O]", folder);
-    int status = cli_folders_check(c->v->s, one, c->local.scans, &differs);
+    int status = cli_folders_check(c->v->s, one, c->local.scans, NULL, &differs);
     if (differs || status == CLI_CONFLICT) {
         mu_auto_free char *path =
             mu_xasprintf("%s/%s", cli_text(folder, "folder"), cli_text(folder, "only"));

@@ -33,6 +33,7 @@ struct folder_sync {
     struct cli_entries moves; /* the orders for the paths that change */
     /* Of the sent paths that the checkout lacks: */
     struct cli_entries deletable, leftovers;
+    json_t *repaired; /* see cli_folders_check() */
     size_t conflict_count;
     struct stat checkout; /* the project's folder */
 };
@@ -554,12 +555,42 @@ static bool is_frame(const json_t *folder)
     return json_is_true(json_object_get(folder, "onlyFrame"));
 }
 
+/* A directory is nothing that a service has read. The rights that version 0.3.0 has not
+ * recorded arrive with an upgrade, which must restart nothing. */
+static bool is_worth_restart(const struct folder_sync *y, const struct vf_entry *move)
+{
+    const struct vf_entry *sent = cli_entries_find(&y->sent, move->path);
+    return move->kind != VF_DIRECTORY &&
+           (!is_hash(move->was, move->hash) || recorded_rights(sent, NULL) != NULL);
+}
+
+static void note_repaired(const struct folder_sync *y)
+{
+    const char *label;
+    const json_t *value;
+    json_object_foreach (json_object_get(y->folder, "deployed"), label, value) {
+        const char *below = json_string_value(value);
+        size_t len = strlen(below);
+        for (size_t i = 0; y->repaired != NULL && i < y->moves.count; i++) {
+            const char *path = y->moves.v[i].path;
+            bool is_mounted =
+                strcmp(below, ".") == 0 || (strncmp(path, below, len) == 0 &&
+                                            (path[len] == '\0' || path[len] == '/'));
+            if (is_mounted && is_worth_restart(y, &y->moves.v[i])) {
+                (void)json_object_set_new(y->repaired, label, json_true());
+                break;
+            }
+        }
+    }
+}
+
 static int check_volume_files(struct folder_sync *y, bool *out_differ)
 {
     int status = is_frame(y->folder) ? CLI_DONE : make_plan(y);
     if (status == CLI_DONE) {
         say_moves(y);
         say_leftovers(y);
+        note_repaired(y);
         *out_differ |= y->moves.count > 0;
     }
     return status;
@@ -667,10 +698,12 @@ static int sync_folders(struct cli_session *s,
                         const struct cli_scans *scans,
                         struct cli_permit permit,
                         struct cli_staging *staging,
+                        json_t *repaired,
                         bool *out_differ)
 {
     const struct folder_sync y = {.s = s,
                                   .earlier_scans = scans,
+                                  .repaired = repaired,
                                   .remote = {.s = s, .permit = permit},
                                   .stage.staging = staging};
     json_auto_t *answer = NULL;
@@ -686,9 +719,11 @@ static int sync_folders(struct cli_session *s,
 int cli_folders_check(struct cli_session *s,
                       const json_t *folders,
                       const struct cli_scans *scans,
+                      json_t *repaired,
                       bool *out_differ)
 {
-    return sync_folders(s, folders, scans, (struct cli_permit){0}, NULL, out_differ);
+    return sync_folders(s, folders, scans, (struct cli_permit){0}, NULL, repaired,
+                        out_differ);
 }
 
 int cli_folders_bring(struct cli_session *s,
@@ -699,7 +734,7 @@ int cli_folders_bring(struct cli_session *s,
 {
     json_decref(staging->sealed); /* of an attempt that has started over */
     staging->sealed = json_array();
-    int status = sync_folders(s, folders, scans, permit, staging, NULL);
+    int status = sync_folders(s, folders, scans, permit, staging, NULL, NULL);
     if (status != CLI_DONE) {
         cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
                     "to repeat the command.");

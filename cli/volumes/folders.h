@@ -16,10 +16,12 @@
 
 struct cli_scans;
 
-/* Say what would travel, and name the conflicts. Changes nothing. */
+/* Say what would travel, and name the conflicts. Changes nothing. The object `repaired`,
+ * which may be NULL, gets each label of "deployed" whose files would change as a key. */
 int cli_folders_check(struct cli_session *s,
                       const json_t *folders,
                       const struct cli_scans *scans,
+                      json_t *repaired,
                       bool *out_differ);
 /* The volumes must exist. Files that can wait for the release are only staged, so call
  * cli_staging_confirm() after its commit. With empty staging->users, none can. */

@@ -19,6 +19,11 @@ def service(*volumes, **more):
             "x-muster": {"release": {"watchSeconds": 0}}, **more}
 
 
+def reader(mount, **more):
+    """A service that reads /c/rule once, at its start."""
+    return service(mount, command=["sh", "-c", "cat /c/rule >/new; mv /new /seen; exec sleep 900"], **more)
+
+
 class Shop(Repository):
     def __init__(self, c, name="shop"):
         super().__init__(c, name)
@@ -33,6 +38,9 @@ class Shop(Repository):
 
     def git(self, *words):
         subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words], cwd=self.dir, check=True, capture_output=True)
+
+    def seen_by(self, name):
+        return self.finish(self.start("compose", "exec", name, "sh", "-c", "until [ -e /seen ]; do sleep 0.1; done; cat /seen"), 0)
 
     def volumes(self):
         """Their names, without checksums."""
@@ -370,7 +378,7 @@ def a_deploy_deletes_only_tracked_files():
 def files_that_are_committed_later_arrive():
     with Cluster() as c:
         r = Shop(c)
-        r.define(web=service("./conf:/c", command=["sh", "-c", "cat /c/rule >/seen; exec sleep 900"]))
+        r.define(web=reader("./conf:/c"))
         r.git("init")
         r.up()
         volume = directory(c, "dir-")
@@ -378,7 +386,7 @@ def files_that_are_committed_later_arrive():
         put(r.dir, {"conf/rule": "deny", "conf/local.db": "\0"})
         r.git("add", "conf/rule")
         r.up()
-        has((r.run("compose exec web cat /seen", 0), texts(volume), volume.stat().st_uid), ("deny", {"rule": "deny"}, 1234), "the service starts with the tracked file")
+        has((r.seen_by("web"), texts(volume), volume.stat().st_uid), ("deny", {"rule": "deny"}, 1234), "the service starts with the tracked file")
         put(volume, {"rows": "service"})
         r.run("app rollback shop/web", 0)
         has(texts(volume), {"rows": "service"}, "a rollback takes only that file back")
@@ -386,6 +394,32 @@ def files_that_are_committed_later_arrive():
         r.git("add", "conf/rows")
         r.up("The service has changed", code=5)
         has(texts(volume), {"rows": "service"}, "a tracked file replaces no data")
+
+
+def a_deploy_after_a_restore_restarts_the_readers():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=reader("./conf:/c", depends_on={"migrate": {"condition": "service_completed_successfully"}}), twin=reader("./conf:/c:ro"),
+                 other=service("./conf/other:/c:ro"), migrate=service(command="true", **{"x-muster": {}}))
+        put(r.dir, {"conf/rule": "allow", "conf/other/rule": "1"})
+        r.up()
+        volume = directory(c, "dir-")
+        record, = cluster.paths(c.dir, "*/volumes/sent/*/*/.muster-sent")
+        saved = record.read_bytes()
+        r.write("conf/rule", "deny")
+        r.up()
+        put(volume, {"rule": "allow"})  # A restore brings back the files and their record.
+        record.write_bytes(saved)
+        r.run("compose restart web twin", 0)
+        has([r.seen_by(name) for name in ("web", "twin")], ["allow", "allow"], "the services have read the restored file")
+        other = r.run("compose ps -q other", 0)
+        said = r.run("compose diff", 7, "web: files of a bind mount", "twin: files of a bind mount")
+        check("other:" not in said and said.count("~ rule") == 1, "the diff names each change once", said)
+        r.run("compose up -d web", 0)
+        has([r.seen_by(name) for name in ("web", "twin")], ["deny", "allow"], "the selected service has read the current file")
+        r.up()
+        has((r.seen_by("twin"), r.run("compose ps -q other", 0)), ("deny", other), "the next deploy restarts only the other reader")
+        r.run("compose diff", 0)
 
 
 def a_restart_names_the_files_that_it_would_not_send():
@@ -427,7 +461,7 @@ def a_run_says_how_to_fetch_its_files():
 
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
-        files_that_are_committed_later_arrive,
+        files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,

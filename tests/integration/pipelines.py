@@ -232,7 +232,8 @@ def a_rollback_without_its_files_fails():
         r.run("app rollback shop/web 1 --json", 1, '"incomplete"', "Apply the checkout")
         r.write("app/a", "1")
         r.write("compose.yaml", json.dumps({"services": {"web": {**web, "scale": 0}}}))
-        r.run("apply -f compose.yaml --network=private", 0, "no service restarts")
+        r.run("apply -f compose.yaml --network=private", 0, "~ a")
+        check(file.read_text() == "1", "a deploy repairs the volume")
 
 
 def the_files_of_a_killed_command_go_back():
