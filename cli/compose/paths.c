@@ -877,6 +877,10 @@ static void review_data(struct path_plan *p, struct local_path *path)
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
+    /* The file was missing at the first deploy, and became a directory. */
+    if (stored == PATH_DATA && path->is_file && !path->has_volume) {
+        stored = PATH_OPEN;
+    }
     for (struct local_path *in = path + 1; in < p->paths.v + p->paths.count; in++) {
         path->is_written |= cmp_lies_in(in->key, path->key) && in->kind >= PATH_BOTH;
     }
@@ -1098,6 +1102,30 @@ static void place_read_only_directory(struct path_plan *p, struct local_path *pa
         path->root = path;
     } else if (!fits_into_definitions(p, path)) {
         choose_blob(p, path);
+    }
+}
+
+/* As in Docker, a missing path becomes an empty directory. That must not replace a
+ * deployed file, which a fresh clone lacks if git ignores it. */
+static void check_missing(struct path_plan *p, const struct local_path *path)
+{
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    if (path->is_file || path->has_volume || file_count(path) > 0 ||
+        cli_integer(p->stored, path->key) != PATH_OPEN) {
+        return;
+    }
+    bool exists = p->r->world->find(p->r->world->arg, path->local, &real) != 0;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const struct cmp_copy_place *at = &path->mounts.v[i];
+        if (cmp_copies_stored(at) != NULL) {
+            cmp_error(p->r, at->entry,
+                      "The file '%s' is missing, and the service would get an empty "
+                      "directory instead. Bring the file back, or remove the mount.",
+                      path->key);
+        } else if (!exists && cmp_is(at->entry, "bind.create_host_path", "false")) {
+            cmp_error(p->r, at->entry,
+                      "'%s' is missing, and 'create_host_path' is false.", path->key);
+        }
     }
 }
 
@@ -1587,6 +1615,7 @@ void cmp_paths_plan(struct cmp_apps *all)
     }
     for (size_t i = 0; i < p.paths.count && !cmp_has_failed(p.r); i++) {
         struct local_path *path = &p.paths.v[i];
+        check_missing(&p, path);
         choose_root(&p, path);
         complete_scan(&p, path);
         if (path->root != NULL) {
