@@ -202,7 +202,9 @@ def a_volume_is_left_when_its_files_change():
             check("stays in a volume" in p.release(web=[mount]), "also for changed files")
             before, p.answers = dict(p.apps), {}
             p.release(web=[mount])
-            check(p.apps == before, "the upgrade changes nothing", p.apps)
+            # A newer master also stores the description of a service, which restarts nothing.
+            before, after = ({name: {**app, "compose": None} for name, app in apps.items()} for apps in (before, p.apps))
+            check(after == before, "the upgrade changes nothing", p.apps)
             check(p.said.count("To free them, change a file") == 1, "diff names the way forward", p.said)
             for text, p.answers, blobs in (LARGE + "3", {}, {"/m"}), (LARGE + "2", older, {"/m"}), ("small", {}, set()):
                 p.put(path, text)

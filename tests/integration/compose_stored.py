@@ -219,6 +219,7 @@ def an_import_warns_of_the_bridge_form():
     laptop("up", "-d", "--network=bridge", **with_rights)
     said = laptop("variables", "import", "db.env")
     check("--network=private" in said and "Remove" not in said, "the user is told to keep the lines", said)
+    laptop("down", "--remove-project", **with_rights)  # its definition has the value in plain text
 
 
 def a_laptop_changes_production_only_on_purpose():
