@@ -32,6 +32,9 @@ static void advise_on_images(struct cli_session *s, const char *host, bool is_na
     cli_hint(s,
              "If the image registry no longer has an image, deploy the current one: "
              "'muster compose pull' and 'up', or 'muster app restart' for other apps.");
+    cli_hint(s,
+             "If the image registry refuses the pull, store the project's credentials: "
+             "'muster compose up --with-registry-auth'.");
     if (is_native) {
         cli_hint(s,
                  "To keep an image that only Docker has, run 'muster image push IMAGE "
