@@ -608,6 +608,13 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
          (path->kind == PATH_FILES && path->has_volume))) {
         scan_path(p, path, true);
     }
+    /* An ignored text that the file names, such as .env, is configuration. A service must
+     * not start with an empty one. An older version may have left it out. */
+    if (path->is_file && has_withheld(path) && !is_wished &&
+        !looks_like_data(p, path->local) && (!path->has_volume || was_sent(p, path))) {
+        cmp_json_set(p->sends, path->key, json_true());
+        scan_path(p, path, true);
+    }
     report_scan_error(p, path);
 }
 
@@ -916,6 +923,10 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     scan_for_kind(p, path);
     if (path->kind == PATH_OPEN) {
         path->kind = file_count(path) > 0 || asks_to_send(path) ? PATH_BOTH : PATH_DATA;
+        /* Placeholders are sent for the sake of their directories. They say that the
+         * directory is for data, so a local database must not follow them later. */
+        path->is_stored_data =
+            file_count(path) > 0 && !asks_to_send(path) && has_only_placeholders(path);
     }
     choose_owner_of_empty(p, path);
 }
@@ -1301,7 +1312,8 @@ static void write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     /* The service may rely on the owner that the agent has given the volume. */
-    cmp_json_set(path->order, "keepsTop", json_boolean(path->is_stored_data));
+    cmp_json_set(path->order, "keepsTop",
+                 json_boolean(path->is_stored_data && path->has_volume));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     (void)json_array_append_new(p->all->out->folders, json_incref(path->order));
 }

@@ -70,6 +70,17 @@ static int read_record(struct folder_sync *y)
     return status;
 }
 
+static bool is_frame(const json_t *folder)
+{
+    return json_is_true(json_object_get(folder, "onlyFrame"));
+}
+
+/* A missing or empty folder deletes nothing. */
+static bool is_empty_here(const struct folder_sync *y)
+{
+    return y->scan->file_count == 0 && !is_frame(y->folder);
+}
+
 /* A checkout may lack a file that nobody has deleted: a fresh clone has no uploads. So
  * where a service may write, only git can tell that a file has left the project. */
 static void find_deletable(struct folder_sync *y)
@@ -347,6 +358,8 @@ static int make_plan(struct folder_sync *y)
                  "it into the project:",
                  y->conflict_count, y->conflict_count == 1 ? " is" : "s are");
         cli_hint(y->s, "  muster volume copy %s:%s/FILE ./from-service", app, name);
+        cli_hint(y->s,
+                 "If the file is the service's data, add it to .gitignore instead.");
         cli_hint(y->s, "To give it up, delete it with 'muster task exec', or stop the "
                        "service and overwrite it:");
         cli_hint(y->s, "  muster volume copy %s/FILE %s:%s/FILE", y->scan->end.folder,
@@ -395,7 +408,8 @@ static void say_leftovers(const struct folder_sync *y)
              "Note: %s lacks these files, but they stay in the volume. %s Delete them "
              "with 'muster compose exec' if they are obsolete.",
              y->scan->end.folder,
-             y->scan->tracked == NULL
+             is_empty_here(y) ? "A missing or empty directory deletes nothing."
+             : y->scan->tracked == NULL
                  ? "Without git, a deploy deletes nothing in a writable directory."
                  : "A deploy deletes only files that were sent as tracked by git, and "
                    "are not ignored or excluded from the checkout now.");
@@ -550,11 +564,6 @@ static int make_frame(struct folder_sync *y)
                                            : cli_end_flush(&y->remote);
 }
 
-static bool is_frame(const json_t *folder)
-{
-    return json_is_true(json_object_get(folder, "onlyFrame"));
-}
-
 /* A directory is nothing that a service has read. The rights that version 0.3.0 has not
  * recorded arrive with an upgrade, which must restart nothing. */
 static bool is_worth_restart(const struct folder_sync *y, const struct vf_entry *move)
@@ -584,8 +593,30 @@ static void note_repaired(const struct folder_sync *y)
     }
 }
 
+/* git removes a directory together with its last file. The user must learn that the
+ * service still has that file. */
+static int report_last_files(struct folder_sync *y)
+{
+    int status = read_record(y);
+    list_planned_paths(y);
+    status = status != CLI_DONE ? status : look_at_volume(y);
+    const struct vf_entry *there = y->there.v;
+    for (size_t i = 0; status == CLI_DONE && i < y->plan.count; i++) {
+        struct vf_entry *e = &y->plan.v[i];
+        const struct vf_entry *v = is_settled_path(y, e) ? e : there++;
+        if (e->is_tracked && is_hash(e->hash, VF_ABSENT)) {
+            plan_leftover(y, e, v);
+        }
+    }
+    say_leftovers(y);
+    return status;
+}
+
 static int check_volume_files(struct folder_sync *y, bool *out_differ)
 {
+    if (is_empty_here(y)) {
+        return report_last_files(y);
+    }
     int status = is_frame(y->folder) ? CLI_DONE : make_plan(y);
     if (status == CLI_DONE) {
         say_moves(y);
@@ -658,12 +689,11 @@ static int sync_folder(struct folder_sync y,
     y.folder = folder;
     y.scan = &scan;
     int status = scan.error != NULL ? CLI_FAILED : CLI_DONE;
-    /* A missing or empty folder deletes nothing. */
-    bool has_files = scan.file_count > 0 || is_frame(folder), is_found = false;
+    bool has_files = !is_empty_here(&y), is_found = false;
     size_t i;
     const json_t *row;
     json_array_foreach (volumes, i, row) {
-        if (status == CLI_DONE && has_files &&
+        if (status == CLI_DONE && (has_files || out_differ != NULL) &&
             cli_is_volume(row, cli_text(folder, "app"), cli_text(folder, "volume"))) {
             is_found = true;
             status = sync_volume(y, row, out_differ);

@@ -422,6 +422,50 @@ def a_deploy_after_a_restore_restarts_the_readers():
         r.run("compose diff", 0)
 
 
+def a_placeholder_keeps_a_local_database_out():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./data:/data"))
+        put(r.dir, {"data/cache/.gitkeep": "", ".gitignore": "*.db\n"})
+        r.git("init")
+        r.git("add", ".")
+        r.up()
+        put(r.dir, {"data/app.db": "\0", "data/app.db-wal": "\0"})
+        r.up("Nothing to change")
+        has(texts(directory(c, "dir-")), {"cache/.gitkeep": ""}, "the volume has the project's directories, and no local data")
+
+
+def the_last_file_of_a_directory_does_not_stay_in_silence():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./flags:/flags"))
+        put(r.dir, {"flags/maintenance.html": "closed"})
+        r.git("init")
+        r.git("add", ".")
+        r.up()
+        shutil.rmtree(r.dir / "flags")
+        r.up("maintenance.html")
+        (directory(c, "dir-") / "maintenance.html").unlink()
+        check("maintenance.html" not in r.up(), "the note ends with the file")
+
+
+def an_ignored_configuration_file_arrives():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=reader("./rule:/c/rule"), db=service("./rows:/rows"))
+        put(r.dir, {"rule": "deny", "rows": "\0local", ".gitignore": "rule\nrows\n"})
+        r.git("init")
+        r.up()
+        has((r.seen_by("web"), r.run("compose exec db cat /rows", 0)), ("deny", ""), "a text arrives, and a database stays here")
+        r.write("rule", "deny all")
+        r.up()
+        has(r.seen_by("web"), "deny all", "a change arrives too")
+        tasks = c.get("/v2/apps/shop/web")["app"]["tasks"]
+        (r.dir / "rule").unlink()
+        r.up()
+        has((r.run("compose exec web cat /c/rule", 0), c.get("/v2/apps/shop/web")["app"]["tasks"][0]["id"]), ("deny all", tasks[0]["id"]), "a fresh clone changes nothing")
+
+
 def a_restart_names_the_files_that_it_would_not_send():
     with Cluster() as c:
         r = Shop(c)
@@ -461,6 +505,7 @@ def a_run_says_how_to_fetch_its_files():
 
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
+        a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
         files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
