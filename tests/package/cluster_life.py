@@ -32,7 +32,6 @@ PRIVATE = {**{key: value for key, value in WEB.items() if key != "portDefinition
            "cmd": "echo 'Hello from port 8000' > index.html; exec python3 -m http.server 8000", "expose": [{"as": 80, "host": "private.example.org"}],
            "container": {"type": "MESOS", "portMappings": [{"containerPort": 8000, "name": "http"}]}}
 PACKAGE = "/run/muster.deb"
-RUNTIME = os.environ.get("MUSTER_TEST_RUNTIME", "docker")  # or native, or mixed
 
 
 def provide_package():
@@ -83,9 +82,10 @@ def new_hosts(*names, package=None, firewall="nftables.conf", disk=None):
 
 
 def give_runtime(host):
-    """For a new host with this tree's package. In a mixed cluster, the hosts with odd numbers are native."""
-    check(RUNTIME in ("docker", "native", "mixed"), "MUSTER_TEST_RUNTIME is docker, native or mixed", RUNTIME)
-    if host.name.startswith("host") and (RUNTIME == "native" or (RUNTIME == "mixed" and int(host.name[-1]) % 2)):
+    """For a new host with this tree's package. README.md explains the environment variable."""
+    runtimes = os.environ.get("MUSTER_TEST_RUNTIME", "docker").replace("mixed", "native,docker").split(",")
+    check(set(runtimes) <= {"docker", "native"}, "MUSTER_TEST_RUNTIME is mixed, or a list of docker and native", runtimes)
+    if host.name.startswith("host") and runtimes[(int(host.name[-1]) - 1) % len(runtimes)] == "native":
         host.run("echo containerizers=native >>/etc/muster/agent.conf")
 
 
@@ -100,7 +100,7 @@ def drain_command(host):
 def switch_command(host):
     """Gives a drained host the other runtime."""
     before, flag = ("systemctl enable --now docker; ", "docker,mesos") if is_native(host) else ("", "native")
-    return f"{before}sed -i /^containerizers=/d /etc/muster/agent.conf; echo containerizers={flag} >>/etc/muster/agent.conf; systemctl restart muster-agent"
+    return f"{before}sed -i /^containerizers=/d /etc/muster/agent.conf; echo containerizers={flag} >>/etc/muster/agent.conf; sync /etc/muster/agent.conf; systemctl restart muster-agent"
 
 
 def printed_join(output):

@@ -6,11 +6,12 @@ from machines import ADDRESSES, Machine
 from cluster_life import PACKAGE, drain_command, is_native, printed_join, switch_command
 from drill_plan import SIGNALS
 from drill_rules import Backup
-from drill_site import APPLY, DISK, facts_of, instances
+from drill_site import APPLY, DISK, Web, facts_of, instances
 from first_year import point_dns, rent
 
 DATABASE = "/shop/db"
 COMMAND_SECONDS = 600
+SLOW_START_SECONDS = 60  # including the build
 
 
 class Stuck(Exception):
@@ -60,11 +61,19 @@ def change(scene, command, text="", **facts):
     return True
 
 
-def release(scene, host=None):
+def release(scene, host=None, web=Web()):
     version = str(next(scene.site.numbers))
-    scene.site.write_project(version)
+    scene.site.write_project(version, web)
+    scene.is_good_release = True
     scene.allowed["note"] |= scene.site.notes  # after a rollback, the stored value is newer than the one in use
     return change(scene, APPLY, version=version)
+
+
+def good_change(scene, kind):
+    """A release that looks like a bad one at first, and needs no flag. The next release undoes the change."""
+    late = int(time.time()) + SLOW_START_SECONDS
+    release(scene, web={"moved_port": Web(port=8000 + next(scene.site.numbers)), "closed_port": Web(has_debug_port=False),
+                        "slow_start": Web(ready_at=late), "no_health_check": Web(ready_at=late, has_health_check=False)}[kind])
 
 
 def bad_release(scene, host):
@@ -199,4 +208,4 @@ def upgrade(scene, host):
         scene.find(3, f"an upgrade has restarted instances\n{before}\n{site.instances()}")
 
 
-ACTS = {act.__name__: act for act in (release, bad_release, new_name, rollback, scale, secret, down_up, backup, restore, move, reboot, switch, new_host, upgrade)}
+ACTS = {act.__name__: act for act in (release, good_change, bad_release, new_name, rollback, scale, secret, down_up, backup, restore, move, reboot, switch, new_host, upgrade)}

@@ -178,7 +178,7 @@ def check_statuses(scene):
 
 
 def check_orders(scene):
-    """Rule 1, and rule 3 for backups."""
+    """Rule 1, and rule 3 for backups and releases."""
     def read():
         answers.append(site.customers.request("GET", "/orders", len(answers)))
         return answers[-1][1] != 200
@@ -195,6 +195,9 @@ def check_orders(scene):
     if due - stored:
         scene.find(1, f"acknowledged orders are lost\n{rules.spans(due - stored)}")
     site.given_up = (site.given_up | numbers) - stored
+    failed = [order for order in site.customers.orders if order.begin >= scene.begin and order.status != 200]
+    if failed and scene.is_good_release and scene.is_alone():
+        scene.find(3, f"orders fail during a good release\n{len(failed)}, such as {failed[:3]}")
 
 
 def check_facts(scene):

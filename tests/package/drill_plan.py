@@ -1,7 +1,7 @@
 """The steps of a drill, drawn from a seed. Nothing here touches a host.
 
 A step is one word, with one part or two that happen at once: `move+power_cut:db@3-28` moves the database, cuts the power of its host after 3 s,
-and brings it back after 28 s. A target is the host that has this role when the step begins, or a service."""
+and brings it back after 28 s. A target is the host that has this role when the step begins, a service, or a kind of change."""
 import collections
 import random
 import re
@@ -11,6 +11,7 @@ HOST = "db", "db", "leader", "web", "other"  # the roles of hosts. That of the d
 Act = collections.namedtuple("Act", "weight targets decides")
 ACTS = {
     "release": Act(4, (), {"project"}),
+    "good_change": Act(6, ("moved_port", "closed_port", "slow_start", "no_health_check"), {"project"}),
     "bad_release": Act(2, (), {"project"}),
     "rollback": Act(3, (), {"project"}),
     "scale": Act(4, (), {"project"}),
@@ -23,7 +24,7 @@ ACTS = {
     "reboot": Act(2, HOST, {"hosts"}),
     "new_host": Act(1, HOST, {"hosts", "place"}),
     "upgrade": Act(0, (), {"hosts"}),
-    "switch": Act(0, HOST, {"hosts", "place"}),  # only a named step, so that the seeds keep their steps
+    "switch": Act(4, HOST, {"hosts", "place"}),
 }
 # A fault with `needs` is only noticed by one of these acts. It lasts one of its `seconds`: the rule for the status needs more than 15, and a host is given up after 75.
 Fault = collections.namedtuple("Fault", "weight targets seconds needs")
@@ -61,6 +62,11 @@ class Part(collections.namedtuple("Part", "name target begin end")):
 
 def format_steps(steps):
     return " ".join("+".join(map(str, step)) for step in steps)
+
+
+def draw_runtimes(seed):
+    """A value for MUSTER_TEST_RUNTIME."""
+    return ",".join(random.Random(f"runtimes of {seed}").choices(("docker", "native"), k=HOSTS))
 
 
 class Plan(collections.namedtuple("Plan", "acts faults shapes old_acts")):

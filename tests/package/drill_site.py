@@ -27,6 +27,8 @@ FLOATING_IP = "10.0.0.100"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 COMMANDS = {"web": b"python3\0shop.py\0web\0", "worker": b"python3\0shop.py\0worker\0", "db": b"postgres\0-c\0listen_addresses=*\0"}
 Instance = collections.namedtuple("Instance", "app host pid version note")
+# How a version of the web service starts. It listens from the time `ready_at` on, so a slow start does not slow the steps after it.
+Web = collections.namedtuple("Web", "port has_debug_port ready_at has_health_check", defaults=(8000, True, 0, True))
 Clocks = collections.namedtuple("Clocks", "work timers")
 Finding = collections.namedtuple("Finding", "rule text")
 
@@ -180,10 +182,13 @@ class Site:
         finally:
             crowd.ending.set()
 
-    def write_project(self, version):
+    def write_project(self, version, web=Web()):
         check_out(self.laptop, version)
         text = (ROOT / "tests/package/shop/compose.yaml").read_text()
-        changes = {"unless-stopped\n  secrets: [password]": "unless-stopped\n  secrets: [password, note]",
+        environment = {"LISTEN_PORT": web.port, "READY_AT": web.ready_at} | ({"DEBUG_PORT": 9000} if web.has_debug_port else {})
+        changes = {"expose: [8000]": f"expose: [{web.port}]\n    environment: {json.dumps(environment)}",
+                   ':8000/health"]': f':{web.port}/health"]' + ("" if web.has_health_check else ", disable: true"),
+                   "unless-stopped\n  secrets: [password]": "unless-stopped\n  secrets: [password, note]",
                    "\nsecrets:\n": "\nsecrets:\n  note: {external: true, name: shop/note}\n",
                    "replicas: 2": f"replicas: {self.facts['replicas']}",
                    "watchSeconds: 10": "watchSeconds: 6",
@@ -241,7 +246,7 @@ class Scene:
         self.findings, self.causes, self.excused = [], [], []  # `excused` has the periods in which the site is off on purpose
         self.faults_over = threading.Event()
         self.restore = None  # the backup, the beginning and the end of the command, if that was a success
-        self.new_name, self.is_rolled_back = None, False
+        self.new_name, self.is_rolled_back, self.is_good_release = None, False, False
         self.interruption = next((part for part in step if part.name in SIGNALS), None)
 
     def is_alone(self):

@@ -4,6 +4,7 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
+import os
 import pathlib
 import sys
 import time
@@ -25,6 +26,8 @@ Project = collections.namedtuple("Project", "name site acts checks")
 PROJECTS = {project.name: project for project in (Project("shop", Site, drill_acts.ACTS, drill_checker.CHECKS),
                                                   Project("wordpress", WordPressSite, app_acts.ACTS, app_checker.CHECKS),
                                                   Project("django", DjangoSite, app_acts.ACTS, app_checker.CHECKS))}
+Run = collections.namedtuple("Run", "project label runtimes steps")
+RUNTIME = "MUSTER_TEST_RUNTIME"
 FIRST_STEP = plan.PLANS["shop"].parse_step("backup")  # so that each restore has a backup
 
 
@@ -70,7 +73,8 @@ class Drill:
         self.outside, self.folder, self.clocks = outside, folder, start_clocks()
         self.seconds, self.findings, self.doubts = [], [], 0
 
-    def run(self, project, label, steps):
+    def run(self, project, label, runtimes, steps):
+        os.environ[RUNTIME] = runtimes
         rest = collections.deque(enumerate(steps, 1))
         while rest:
             with contextlib.closing(project.site(self.outside, self.clocks)) as site:
@@ -115,7 +119,7 @@ class Drill:
         if scene.findings or doubts:
             evidence = self.folder / label / f"step-{number}"
             drill_checker.keep_evidence(scene, evidence)
-            print(f"     evidence: {evidence}\n     again: tests/package/drills.py --project={project.name} {plan.format_steps(done)}", flush=True)
+            print(f"     evidence: {evidence}\n     again: {RUNTIME}={os.environ[RUNTIME]} tests/package/drills.py --project={project.name} {plan.format_steps(done)}", flush=True)
         return is_fit
 
     def sum_up(self):
@@ -137,29 +141,30 @@ def read_arguments():
     parser.add_argument("--project", action="append", choices=PROJECTS, help="can be repeated. Default: all, or shop for named steps")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 3], metavar="SEED")
     parser.add_argument("--steps", type=int, default=25, help="for each seed")
-    parser.add_argument("--list", action="store_true", help="only print the steps")
+    parser.add_argument("--list", action="store_true", help="only print the runtimes and the steps")
     parser.add_argument("--evidence", type=pathlib.Path, default=machines.ROOT / "build/drills", help="the folder for transcripts and evidence")
     options = parser.parse_args()
     if not options.step:
-        return options, [(name, f"{name}-{seed}", plan.PLANS[name].draw(seed, options.steps)) for seed in options.seeds for name in options.project or PROJECTS]
+        return options, [Run(PROJECTS[name], f"{name}-{seed}", os.environ.get(RUNTIME) or plan.draw_runtimes(seed), plan.PLANS[name].draw(seed, options.steps))
+                         for seed in options.seeds for name in options.project or PROJECTS]
     try:
-        return options, [(name, name, parse_steps(name, options.step)) for name in options.project or ["shop"]]
+        return options, [Run(PROJECTS[name], name, os.environ.get(RUNTIME) or "docker", parse_steps(name, options.step)) for name in options.project or ["shop"]]
     except ValueError as error:
         parser.error(str(error))
 
 
 def main():
-    options, lists = read_arguments()
+    options, runs = read_arguments()
     if options.list:
-        print(*(f"{label}: {plan.format_steps(steps)}" for _, label, steps in lists), sep="\n")
+        print(*(f"{run.label} on {run.runtimes}: {plan.format_steps(run.steps)}" for run in runs), sep="\n")
         return
     machines.isolate(app_images.download)
     provide_package()
     with world() as outside:
         drill = Drill(outside, options.evidence / time.strftime("%F-%H%M%S"))
         try:
-            for name, label, steps in lists:
-                drill.run(PROJECTS[name], label, steps)
+            for run in runs:
+                drill.run(*run)
         finally:
             drill.sum_up()
     sys.exit(1 if drill.findings else 0)

@@ -178,7 +178,7 @@ class Machine:
         call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.disk}/changes,workdir={self.disk}/work", "overlay", self.root)
         # On an overlay, Docker would copy the whole image for each container.
         call("mount", "--bind", "--mkdir", self.disk / "docker", self.path("/var/lib/docker"))
-        if os.environ.get("MUSTER_TEST_RUNTIME", "docker") != "docker":  # native containers cannot start on an overlay
+        if "MUSTER_TEST_RUNTIME" in os.environ:  # native containers cannot start on an overlay, and a Docker host may switch
             (self.disk / "muster").mkdir(exist_ok=True)
             call("mount", "--bind", "--mkdir", self.disk / "muster", self.path("/var/lib/muster"))
 

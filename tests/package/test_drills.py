@@ -8,7 +8,7 @@ import unittest
 from unittest import mock
 
 import drill_checker as checker
-from drill_plan import PLANS, format_steps
+from drill_plan import PLANS, draw_runtimes, format_steps
 import drill_rules as rules
 import drills
 
@@ -33,7 +33,15 @@ class Plan(unittest.TestCase):
 
     def test_twenty_seeds_have_each_act_and_each_fault(self):
         for name, plan in PLANS.items():
-            self.assertEqual({part.name for seed in range(1, 21) for step in plan.draw(seed, 50) for part in step}, {*drills.PROJECTS[name].acts, *plan.faults} - {"switch"})
+            self.assertEqual({part.name for seed in range(1, 21) for step in plan.draw(seed, 50) for part in step}, {*drills.PROJECTS[name].acts, *plan.faults})
+
+    def test_the_seeds_draw_each_mix_of_runtimes(self):
+        self.assertEqual({draw_runtimes(seed) for seed in range(1, 51)}, set(map(",".join, itertools.product(("docker", "native"), repeat=3))))
+
+    def test_the_environment_overrides_the_runtimes_of_a_seed(self):
+        for environment, runtimes in ({}, draw_runtimes(4)), ({drills.RUNTIME: "mixed"}, "mixed"):
+            with mock.patch.dict("os.environ", environment, clear=True), mock.patch("sys.argv", ["drills.py", "--seeds", "4"]):
+                self.assertEqual({run.runtimes for run in drills.read_arguments()[1]}, {runtimes})
 
     def test_a_step_that_cannot_be_played_or_judged_is_refused(self):
         for word in "relase", "power_cut", "power_cut:moon", "move:db", "move@1-5", "crash:db@5-1", "release+rollback", "ctrl_c", "move+silent_ca", "move+backup+crash:db", "":
@@ -111,6 +119,17 @@ class Return(unittest.TestCase):
             for shipped, complaints in ("8 9 12", []), ("8 9", ["the worker ships no new orders"]):
                 scene.site.customers.request.return_value = "host1", 200, "1", shipped
                 self.assertEqual(checker.what_does_not_work(scene, 10), complaints)
+
+
+class Releases(unittest.TestCase):
+    def test_a_good_release_with_nothing_in_its_way_must_fail_no_order(self):
+        for is_good, is_alone, second, broken_rules in (True, True, 10, [3]), (True, True, 9, []), (True, False, 10, []), (False, True, 10, []):
+            customers = mock.Mock(orders=orders([second], 503), acknowledged=list)
+            site = mock.Mock(customers=customers, given_up=set(), until=lambda complaints, _: complaints())
+            scene = mock.Mock(site=site, begin=10, restore=None, is_good_release=is_good, is_alone=lambda: is_alone)
+            customers.request.return_value = "host1", 200, "1", ""
+            checker.check_orders(scene)
+            self.assertEqual([call.args[0] for call in scene.find.call_args_list], broken_rules)
 
 
 class Recovery(unittest.TestCase):

@@ -2,8 +2,10 @@
 import contextlib
 import ctypes
 import http.server
+import os
 import pathlib
 import signal
+import socket
 import sys
 import time
 
@@ -73,4 +75,7 @@ with database() as run:
     while sys.argv[1] == "worker":
         run("update orders set is_shipped = true where not is_shipped")
         time.sleep(1)
-http.server.ThreadingHTTPServer(("", 8000), Shop).serve_forever()
+if "DEBUG_PORT" in os.environ:
+    debugger = socket.create_server(("", int(os.environ["DEBUG_PORT"])))
+time.sleep(max(float(os.environ.get("READY_AT", 0)) - time.time(), 0))
+http.server.ThreadingHTTPServer(("", int(os.environ.get("LISTEN_PORT", 8000))), Shop).serve_forever()
