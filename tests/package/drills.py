@@ -20,7 +20,7 @@ import drill_checker
 import drill_faults
 import drill_plan as plan
 from drill_site import Site, start_clocks
-from first_year import world
+from first_year import registry_with_tls, world
 
 Project = collections.namedtuple("Project", "name site acts checks")
 PROJECTS = {project.name: project for project in (Project("shop", Site, drill_acts.ACTS, drill_checker.CHECKS),
@@ -160,7 +160,7 @@ def main():
         return
     machines.isolate(app_images.download)
     provide_package()
-    with world() as outside:
+    with world() as outside, registry_with_tls():
         drill = Drill(outside, options.evidence / time.strftime("%F-%H%M%S"))
         try:
             for run in runs:

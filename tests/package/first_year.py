@@ -41,19 +41,36 @@ def python_image():
 
 
 @contextlib.contextmanager
-def registry():
-    """It has PostgreSQL and Python, from this machine's packages."""
-    images = {"postgres": postgres_image("bin/pg_isready"), "python": python_image()}
-    (WORLD / "registry.yml").write_text(json.dumps({"version": "0.1", "storage": {"filesystem": {"rootdirectory": f"{WORLD}/images"}}, "http": {"addr": f"{VISITOR}:80"}}))
-    with subprocess.Popen(["docker-registry", "serve", WORLD / "registry.yml"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+def registry_server(port, **http):
+    config = WORLD / f"registry-{port}.yml"
+    config.write_text(json.dumps({"version": "0.1", "storage": {"filesystem": {"rootdirectory": f"{WORLD}/images"}}, "http": {"addr": f"{VISITOR}:{port}", **http}}))
+    with subprocess.Popen(["docker-registry", "serve", config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:
-            wait(lambda: call("ss", "-Htln", "sport = 80"), "the registry listens")
-            for name, (layers, config) in images.items():
-                call("skopeo", "copy", "--dest-tls-verify=false", "--dest-compress-level=0", f"docker-archive:{save_image(WORLD / 'image.tar', layers, **config)}",
-                     f"docker://{VISITOR}/{name}", env={**os.environ, "NO_PROXY": "*"})
+            wait(lambda: call("ss", "-Htln", f"sport = {port}"), "the registry listens")
             yield
         finally:
             server.kill()
+
+
+def registry_with_tls():
+    """The masters contact a registry only over HTTPS, when a project has credentials for it. Call this before a host boots, so that all hosts trust the certificate."""
+    certificate, key = WORLD / "registry.pem", WORLD / "registry.key"
+    call("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={REGISTRY}",
+         "-addext", f"subjectAltName=DNS:{REGISTRY}", "-out", certificate, "-keyout", key)
+    with open(machines.WORK / "base/etc/ssl/certs/ca-certificates.crt", "a") as trusted:
+        trusted.write(certificate.read_text())
+    return registry_server(443, tls={"certificate": str(certificate), "key": str(key)})
+
+
+@contextlib.contextmanager
+def registry():
+    """It has PostgreSQL and Python, from this machine's packages."""
+    images = {"postgres": postgres_image("bin/pg_isready"), "python": python_image()}
+    with registry_server(80):
+        for name, (layers, config) in images.items():
+            call("skopeo", "copy", "--dest-tls-verify=false", "--dest-compress-level=0", f"docker-archive:{save_image(WORLD / 'image.tar', layers, **config)}",
+                 f"docker://{VISITOR}/{name}", env={**os.environ, "NO_PROXY": "*"})
+        yield
 
 
 @contextlib.contextmanager
