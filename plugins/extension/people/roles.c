@@ -150,8 +150,8 @@ const char *ppl_rights_fault(const struct ppl_rights *r)
         return "A viewer changes nothing, and takes no 'hosts' or 'ports'.";
     }
     if (r->apps[0] == '\0') {
-        return "This role needs 'apps' (--apps): groups such as /shop,/blog, or / for "
-               "all.";
+        return "'apps' (--apps) is required for this role: groups such as /shop,/blog, "
+               "or / for all.";
     }
     if (!is_list(r->apps, APPS)) {
         return "'apps' must name groups, such as /shop,/blog, in at most 1,000 bytes. / "
