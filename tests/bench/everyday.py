@@ -5,7 +5,6 @@ import json
 import pathlib
 import statistics
 import tempfile
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 import cluster
