@@ -112,13 +112,15 @@ static void list_planned_paths(struct folder_sync *y)
 {
     for (size_t i = 0; i < y->scan->entries.count; i++) {
         struct vf_entry e = y->scan->entries.v[i];
-        e.is_tracked = is_tracked_file(y, &e);
         e.is_seed = e.kind != VF_DIRECTORY &&
                     json_object_get(y->scan->ignored, e.path) != NULL &&
                     !json_is_true(json_object_get(y->folder, "readOnly"));
-        /* A deploy without git cannot tell what is ignored. */
+        /* The file stays the service's until the project changes it. A deploy without git
+         * cannot tell what is ignored. */
         const struct vf_entry *sent = cli_entries_find(&y->sent, e.path);
-        e.is_seed |= y->scan->tracked == NULL && sent != NULL && sent->is_seed;
+        e.is_seed |= sent != NULL && sent->is_seed &&
+                     (y->scan->tracked == NULL || is_hash(sent->hash, e.hash));
+        e.is_tracked = !e.is_seed && is_tracked_file(y, &e);
         MU_VEC_PUSH(&y->plan, e);
     }
     for (size_t i = 0; i < y->sent.count; i++) {
@@ -282,6 +284,12 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
                                                   : sent->was;
     const struct vf_entry *known = recorded_rights(sent, e);
     vf_set_hash(e->was, last);
+    /* The service had this file first, and the project has only a copy of it. */
+    if (sent == NULL && e->kind != VF_DIRECTORY && is_hash(now, e->hash) &&
+        !is_hash(last, now) && !json_is_true(json_object_get(y->folder, "readOnly"))) {
+        e->is_seed = true;
+        e->is_tracked = false;
+    }
     /* `offset` of the record is the mode that was sent last. */
     e->offset = sent != NULL ? sent->offset : e->mode;
     bool has_new_mode = e->kind == VF_FILE && ((e->offset ^ e->mode) & S_IXUSR) != 0;

@@ -60,8 +60,8 @@ struct vf_entry {
     /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
      * drop this mark when they rewrite the record. */
     bool is_tracked;
-    /* Likewise: git ignored this file of a writable directory, so no rollback deletes it.
-     */
+    /* Likewise: git ignored this file of a writable directory, or the service had it
+     * before the project did. So no deploy or rollback deletes it. */
     bool is_seed;
 };
 

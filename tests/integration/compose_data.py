@@ -449,6 +449,25 @@ def the_last_file_of_a_directory_does_not_stay_in_silence():
         check("maintenance.html" not in r.up(), "the note ends with the file")
 
 
+def a_file_that_the_service_had_first_outlives_its_copy():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./uploads:/uploads"))
+        put(r.dir, {"uploads/logo": "ours", "uploads/old": "ours"})
+        r.git("init")
+        r.git("add", ".")
+        r.up()
+        for place in directory(c, "dir-"), r.dir / "uploads":
+            put(place, {"photo": "a visitor's", "settings": "generated"})
+        r.git("add", ".")
+        r.up()
+        r.write("uploads/settings", "edited")
+        r.up()
+        r.git("rm", "-f", "uploads/photo", "uploads/settings", "uploads/old")
+        r.up("photo")
+        has(texts(directory(c, "dir-")), {"logo": "ours", "photo": "a visitor's"}, "the deploy deletes only what a deploy has uploaded")
+
+
 def an_ignored_configuration_file_arrives():
     with Cluster() as c:
         r = Shop(c)
@@ -506,7 +525,7 @@ def a_run_says_how_to_fetch_its_files():
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
-        files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
+        a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,
