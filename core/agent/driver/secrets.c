@@ -14,6 +14,7 @@
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/sandbox.h"
+#include "apps/project_secrets.h"
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -116,8 +117,10 @@ static int read_value(const struct secret_places *at,
             "it contains a zero byte, which an environment variable cannot hold");
     }
     /* Editors and `echo` add a newline at the end, which does not belong to the
-     * secret. */
-    if (len > 0 && buf[len - 1] == '\n') {
+     * secret. A project's variable of several lines needs it, as an SSH key does. */
+    bool is_exact = len > 0 && memchr(buf, '\n', len - 1) != NULL &&
+                    plug_project_secret_parse(source).kind != PLUG_SECRET_PLAIN;
+    if (len > 0 && buf[len - 1] == '\n' && !is_exact) {
         len -= len > 1 && buf[len - 2] == '\r' ? 2 : 1;
     }
     buf[len] = '\0';
