@@ -14,7 +14,6 @@
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/sandbox.h"
-#include "apps/project_secrets.h"
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/base64.h"
@@ -117,10 +116,11 @@ static int read_value(const struct secret_places *at,
             "it contains a zero byte, which an environment variable cannot hold");
     }
     /* Editors and `echo` add a newline at the end, which does not belong to the
-     * secret. A project's variable of several lines needs it, as an SSH key does. */
-    bool is_exact = len > 0 && memchr(buf, '\n', len - 1) != NULL &&
-                    plug_project_secret_parse(source).kind != PLUG_SECRET_PLAIN;
-    if (len > 0 && buf[len - 1] == '\n' && !is_exact) {
+     * secret. OpenSSH refuses its keys without it. */
+    static const char ssh_end[] = "\n-----END OPENSSH PRIVATE KEY-----\n";
+    bool is_ssh_key = len >= strlen(ssh_end) &&
+                      memcmp(buf + len - strlen(ssh_end), ssh_end, strlen(ssh_end)) == 0;
+    if (len > 0 && buf[len - 1] == '\n' && !is_ssh_key) {
         len -= len > 1 && buf[len - 2] == '\r' ? 2 : 1;
     }
     buf[len] = '\0';

@@ -83,27 +83,16 @@ static void one_trailing_line_end_is_removed_from_a_secret(void **state)
     }
 }
 
-static void a_variable_of_several_lines_keeps_its_last_line_end(void **state)
+static void only_an_openssh_key_keeps_its_last_line_end(void **state)
 {
     (void)state;
-    static const struct {
-        const char *source, *text, *value;
-    } cases[] = {{"sub/_variables/KEY", "a\nb\n", "a\nb\n"},
-                 {"sub/_variables/KEY", "pw\n", "pw"},
-                 {"sub/f", "a\nb\n", "a\nb"}};
-    mu_auto_free char *sub = mu_xasprintf("%s/sub", dir);
-    mu_auto_free char *variables = mu_xasprintf("%s/_variables", sub);
-    assert_int_equal(mkdir(sub, 0700), 0);
-    assert_int_equal(mkdir(variables, 0700), 0);
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        mu_auto_free char *path = mu_xasprintf("dir/%s", cases[i].source);
-        mu_auto_free char *full = mu_xasprintf("%s/%s", base, path);
-        put(path, cases[i].text, strlen(cases[i].text));
-        mu_auto_free char *value = value_of(cases[i].source, NULL);
-        assert_int_equal(unlink(full), 0);
-        assert_string_equal(value, cases[i].value);
-    }
-    assert_int_equal(rmdir(variables), 0);
+    static const char key[] = "AAAA\n-----END OPENSSH PRIVATE KEY-----\n";
+    put("dir/f", key, strlen(key));
+    mu_auto_free char *kept = value_of("f", NULL);
+    assert_string_equal(kept, key);
+    put("dir/f", "a\nb\n", 4);
+    mu_auto_free char *cut = value_of("f", NULL);
+    assert_string_equal(cut, "a\nb");
 }
 
 static void assert_fault(const char *source, const char *part)
@@ -185,7 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(one_trailing_line_end_is_removed_from_a_secret),
-        TEST(a_variable_of_several_lines_keeps_its_last_line_end),
+        TEST(only_an_openssh_key_keeps_its_last_line_end),
         TEST(only_regular_files_below_the_secrets_dir_are_read),
         TEST(a_secret_that_is_too_long_or_has_a_zero_byte_is_refused),
         TEST(a_secret_fails_with_a_reason_if_the_agent_has_no_secrets_dir),
