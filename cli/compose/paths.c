@@ -610,7 +610,7 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
     }
     /* An ignored text that the file names, such as .env, is configuration. A service must
      * not start with an empty one. An older version may have left it out. */
-    if (path->is_file && has_withheld(path) && !is_wished &&
+    if (path->is_text && has_withheld(path) && !is_wished &&
         !looks_like_data(p, path->local) && (!path->has_volume || was_sent(p, path))) {
         cmp_json_set(p->sends, path->key, json_true());
         scan_path(p, path, true);
@@ -786,8 +786,10 @@ static bool has_only_placeholders(const struct local_path *path)
 }
 
 /* Returns an untracked file that git does not ignore, or NULL if those files look like a
- * local database, uploads or logs. Settings and pages are small, and mostly text. */
-static const char *find_untracked_text(struct path_plan *p, const struct local_path *path)
+ * local database, uploads or logs. Settings and pages are small, and mostly text. With
+ * `takes_any`, every file counts as text. */
+static const char *
+find_untracked_text(struct path_plan *p, const struct local_path *path, bool takes_any)
 {
     size_t i, texts = 0, others = 0;
     const json_t *file;
@@ -810,9 +812,8 @@ static const char *find_untracked_text(struct path_plan *p, const struct local_p
             json_object_get(tracked, name) != NULL) {
             continue;
         }
-        if (strstr(name, ".log") != NULL ||
-            looks_like_data(p,
-                            mu_arena_printf(&p->r->arena, "%s/%s", path->local, name))) {
+        const char *local = mu_arena_printf(&p->r->arena, "%s/%s", path->local, name);
+        if (!takes_any && (strstr(name, ".log") != NULL || looks_like_data(p, local))) {
             others++;
         } else if (texts++ == 0) {
             first = mu_arena_strdup(&p->r->arena, name);
@@ -861,10 +862,13 @@ static void review_data(struct path_plan *p, struct local_path *path)
     path->has_tracked = has_failed
                             ? json_is_true(json_object_get(path->scan, "hasTracked"))
                             : !has_only_placeholders(path);
-    if (path->scan != NULL && !has_failed) {
-        path->untracked = find_untracked_text(p, path);
-    }
     const char *hash = stored_files_label(p, path);
+    if (path->scan != NULL && !has_failed) {
+        /* As in an exported archive, where nothing tells the tracked files from data. */
+        bool lacks_git =
+            names_files(hash) && !json_is_true(json_object_get(path->scan, "hasTracked"));
+        path->untracked = find_untracked_text(p, path, lacks_git);
+    }
     /* Once it has files, a checkout that lacks them must not change its definition. */
     bool gets_files =
         names_files(hash) || (path->has_tracked && !has_failed && hash[0] != '\0' &&

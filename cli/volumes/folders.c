@@ -284,8 +284,8 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
                                                   : sent->was;
     const struct vf_entry *known = recorded_rights(sent, e);
     vf_set_hash(e->was, last);
-    /* The service had this file first, and the project has only a copy of it. */
-    if (sent == NULL && e->kind != VF_DIRECTORY && is_hash(now, e->hash) &&
+    /* The service had this version first, and the project has only a copy of it. */
+    if (!leaves && e->kind != VF_DIRECTORY && is_hash(now, e->hash) &&
         !is_hash(last, now) && !json_is_true(json_object_get(y->folder, "readOnly"))) {
         e->is_seed = true;
         e->is_tracked = false;
@@ -366,8 +366,10 @@ static int make_plan(struct folder_sync *y)
                  "it into the project:",
                  y->conflict_count, y->conflict_count == 1 ? " is" : "s are");
         cli_hint(y->s, "  muster volume copy %s:%s/FILE ./from-service", app, name);
-        cli_hint(y->s,
-                 "If the file is the service's data, add it to .gitignore instead.");
+        cli_hint(y->s, "If the file is the service's data, add it to .gitignore%s.",
+                 cli_is(y->folder, "only", "")
+                     ? " instead"
+                     : ", and set the mount option 'sendIgnored: false'");
         cli_hint(y->s, "To give it up, delete it with 'muster task exec', or stop the "
                        "service and overwrite it:");
         cli_hint(y->s, "  muster volume copy %s/FILE %s:%s/FILE", y->scan->end.folder,
@@ -605,6 +607,9 @@ static void note_repaired(const struct folder_sync *y)
  * service still has that file. */
 static int report_last_files(struct folder_sync *y)
 {
+    if (json_is_true(json_object_get(y->remote.volume, "hostAway"))) {
+        return CLI_DONE; /* a note is no reason to refuse a deploy */
+    }
     int status = read_record(y);
     list_planned_paths(y);
     status = status != CLI_DONE ? status : look_at_volume(y);

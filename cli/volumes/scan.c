@@ -289,6 +289,22 @@ static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
     }
 }
 
+/* A pattern such as *.db misses SQLite's other files. Beside the service's database, the
+ * log of a local one would replace its rows. */
+static bool
+is_log_of_ignored_database(struct cli_scan *scan, const json_t *counted, const char *path)
+{
+    const char *end = strrchr(path, '-');
+    if (end == NULL || json_object_get(scan->tracked, path) != NULL ||
+        (strcmp(end, "-wal") != 0 && strcmp(end, "-shm") != 0 &&
+         strcmp(end, "-journal") != 0)) {
+        return false;
+    }
+    mu_auto_free char *database = mu_xstrndup(path, (size_t)(end - path));
+    return json_object_get(counted, database) == NULL &&
+           access(cli_end_join(&scan->end, scan->end.folder, database), F_OK) == 0;
+}
+
 /* `counted` is NULL if all files count. */
 static void scan_directory(struct cli_scan *scan,
                            const json_t *folder,
@@ -305,7 +321,9 @@ static void scan_directory(struct cli_scan *scan,
             is_local_data(scan, folder, e->path)) {
             continue;
         }
-        if (counted != NULL && count == NULL && !takes_unnamed(scan, folder, e)) {
+        if (counted != NULL &&
+            (count == NULL || is_log_of_ignored_database(scan, counted, e->path)) &&
+            !takes_unnamed(scan, folder, e)) {
             continue;
         }
         scan->bytes += e->kind != VF_DIRECTORY ? e->size : 0;

@@ -433,6 +433,30 @@ def a_placeholder_keeps_a_local_database_out():
         put(r.dir, {"data/app.db": "\0", "data/app.db-wal": "\0"})
         r.up("Nothing to change")
         has(texts(directory(c, "dir-")), {"cache/.gitkeep": ""}, "the volume has the project's directories, and no local data")
+        shutil.rmtree(r.dir / ".git")
+        r.up("is not sent")
+
+
+def the_log_of_an_ignored_database_stays_with_it():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./data:/data"))
+        put(r.dir, {"data/README": "rows", "data/travel-journal": "a text", ".gitignore": "*.db\n", "data/app.db": "\0", "data/app.db-wal": "\0"})
+        r.git("init")
+        r.up("app.db-wal")
+        has(texts(directory(c, "dir-")), {"README": "rows", "travel-journal": "a text"}, "no part of the database arrives")
+
+
+def an_ignored_file_that_began_empty_is_data():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./acme.json:/acme.json"))
+        put(r.dir, {"acme.json": "", ".gitignore": "acme.json\n"})
+        r.git("init")
+        r.up()
+        r.write("acme.json", "from a local run")
+        r.up()
+        has(r.run("compose exec web cat /acme.json", 0), "", "the local content stays here")
 
 
 def the_last_file_of_a_directory_does_not_stay_in_silence():
@@ -462,10 +486,12 @@ def a_file_that_the_service_had_first_outlives_its_copy():
         r.git("add", ".")
         r.up()
         r.write("uploads/settings", "edited")
+        for place in directory(c, "dir-"), r.dir / "uploads":
+            put(place, {"photo": "a visitor's second"})
         r.up()
         r.git("rm", "-f", "uploads/photo", "uploads/settings", "uploads/old")
         r.up("photo")
-        has(texts(directory(c, "dir-")), {"logo": "ours", "photo": "a visitor's"}, "the deploy deletes only what a deploy has uploaded")
+        has(texts(directory(c, "dir-")), {"logo": "ours", "photo": "a visitor's second"}, "the deploy deletes only what a deploy has uploaded")
 
 
 def an_ignored_configuration_file_arrives():
@@ -525,6 +551,7 @@ def a_run_says_how_to_fetch_its_files():
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
+        the_log_of_an_ignored_database_stays_with_it, an_ignored_file_that_began_empty_is_data,
         a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
