@@ -1132,7 +1132,8 @@ static void check_missing(struct path_plan *p, const struct local_path *path)
     bool exists = p->r->world->find(p->r->world->arg, path->local, &real) != 0;
     for (size_t i = 0; i < path->mounts.count; i++) {
         const struct cmp_copy_place *at = &path->mounts.v[i];
-        if (cmp_copies_stored(at) != NULL) {
+        const json_t *stored = cmp_copies_stored(at);
+        if (stored != NULL && !json_is_true(json_object_get(stored, "folder"))) {
             cmp_error(p->r, at->entry,
                       "The file '%s' is missing, and the service would get an empty "
                       "directory instead. Bring the file back, or remove the mount.",

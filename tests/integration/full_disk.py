@@ -19,7 +19,7 @@ def wait_reported(c, node):
     text = f"the disk of master 127.0.0.1:{node.port} is full"
     wait(lambda: metrics(node).get("registrar/log/disk_full") == 1, "the metric shows the full disk")
     wait(lambda: sum(text in p for p in problems(c)) == 1, "the status names the master once")
-    check(text in PAGE.run("is full", MUSTER_URL=f"http://127.0.0.1:{node.api}"), "the command names the master")
+    check(text in PAGE.run("grep full", MUSTER_URL=f"http://127.0.0.1:{node.api}"), "the command names the master")
     check("100%" in PAGE.run("df -h", WORK_DIR=str(c.dir / node.name)), "df shows the full disk")
     check(request(node.port, "GET", "/health")[0] == 503, "the master is not healthy")
     check(logged(node, "the disk of this master is full"), "the master logs it")
