@@ -285,6 +285,7 @@ cli_sources = files(
     'volumes/replaced.c',
     'volumes/scan.c',
     'volumes/selection.c',
+    'volumes/sources.c',
     'volumes/staging.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []

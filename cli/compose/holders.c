@@ -172,6 +172,30 @@ static void note_split_path(struct cmp_apps *all,
     }
 }
 
+/* A service that writes the dump of its backup into the store must own it. */
+static const struct cmp_app *find_dumper(const struct cmp_apps *all,
+                                         const struct cmp_store *store)
+{
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        const char *dump = cmp_text(a->service, "x-muster.backup.path", "");
+        bool can_own = dump[0] == '/' && !a->is_job && cmp_replicas(a) <= 1;
+        const char *innermost = "", *found = "";
+        CMP_EACH(entry, can_own ? cmp_get(a->service, "volumes") : NULL)
+        {
+            const char *target = cmp_absolute(all->r, cmp_text(entry, "target", ""));
+            if (strlen(target) > strlen(innermost) &&
+                cmp_lies_in(cmp_absolute(all->r, dump), target)) {
+                innermost = target;
+                found = cmp_text(entry, "store", "");
+            }
+        }
+        if (cmp_lies_in(found, store->name)) {
+            return a;
+        }
+    }
+    return NULL;
+}
+
 /* Leaves `owner` NULL if the store goes to a holder. */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
@@ -208,9 +232,10 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
                 "'x-muster: {mounts: {%s: {shared: false}}}' before the first apply.",
                 only->service->key, store->shown, cmp_text(store->at, "target", "")));
     }
-    store->owner = keeper != NULL                         ? cli_text(keeper, "id")
-                   : only != NULL && !store->needs_holder ? only->id
-                                                          : NULL;
+    const struct cmp_app *first = only != NULL ? only : find_dumper(all, store);
+    store->owner = keeper != NULL                          ? cli_text(keeper, "id")
+                   : first != NULL && !store->needs_holder ? first->id
+                                                           : NULL;
     const struct cmp_app *owner =
         store->owner != NULL ? service_with_id(all, store->owner) : NULL;
     if (store->separated_at != NULL && (owner == NULL || owner != only)) {

@@ -17,6 +17,7 @@
 #include "cli/volumes/backups.h"
 #include "cli/volumes/orders.h"
 #include "cli/volumes/origins.h"
+#include "cli/volumes/sources.h"
 
 /* ---- following ---- */
 
@@ -159,15 +160,6 @@ static int finish_operations(struct cli_session *s, json_t *answer)
     return status;
 }
 
-static int restore_elsewhere(struct cli_session *s)
-{
-    json_t *begun = json_array();
-    json_auto_t *answer = json_pack("{s:o}", "operations", begun);
-    int status = cli_origins_restore(s, begun);
-    int end = json_array_size(begun) > 0 ? finish_operations(s, answer) : CLI_DONE;
-    return status != CLI_DONE ? status : end;
-}
-
 /* Has an app inside this group an instance with volumes? */
 static bool is_project_with_volumes(const json_t *volumes, const char *id)
 {
@@ -242,11 +234,27 @@ follow_first_move(const json_t *apps, const json_t *move, const json_t *orders)
     }
 }
 
+static bool has_repeated_app(const json_t *orders)
+{
+    size_t i;
+    const json_t *order;
+    bool has = false;
+    json_array_foreach (orders, i, order) {
+        has |= cli_find(orders, "app", cli_text(order, "app")) != order;
+    }
+    return has;
+}
+
 /* One operation at a time, because the host of a borrower follows from its lenders'. */
 static int run_orders(struct cli_session *s, const json_t *apps, const json_t *orders)
 {
     bool waits = !cli_has(&s->args, CLI_DETACH);
     bool moves = cli_find(orders, "kind", "move") != NULL;
+    if (!waits && has_repeated_app(orders)) {
+        cli_error(
+            s, "These backups are restored one after the other, so leave out --detach.");
+        return CLI_USAGE;
+    }
     if (!waits && moves && json_array_size(orders) > 1) {
         cli_error(s, "These volumes move one after the other, so leave out --detach.");
         return CLI_USAGE;
@@ -282,6 +290,40 @@ static int run_orders(struct cli_session *s, const json_t *apps, const json_t *o
     }
     if (s->wants_json && json_array_size(all) > 0) {
         cli_print_json(s, json_pack("{s:O}", "operations", all));
+    }
+    return status;
+}
+
+static int restore_elsewhere(struct cli_session *s)
+{
+    json_t *begun = json_array();
+    json_auto_t *answer = json_pack("{s:o}", "operations", begun), *orders = json_array();
+    int status = cli_origins_restore(s, begun, orders);
+    if (status == CLI_DONE && json_array_size(orders) > 0) {
+        return run_orders(s, NULL, orders);
+    }
+    int end = json_array_size(begun) > 0 ? finish_operations(s, answer) : CLI_DONE;
+    return status != CLI_DONE ? status : end;
+}
+
+/* Replace each order with those for the backups that have its volumes. */
+static int follow_sources(struct cli_session *s,
+                          const struct cli_selection *selection,
+                          json_t *orders)
+{
+    size_t i;
+    json_t *order;
+    json_auto_t *backups = NULL, *planned = json_copy(orders);
+    int status = cli_backups_ask(s, "GET", "", NULL, &backups);
+    const struct cli_sources sources = {s, selection, backups, NULL};
+    (void)json_array_clear(orders);
+    json_array_foreach (planned, i, order) {
+        json_auto_t *parts = json_array();
+        if (cli_sources_split(&sources, order, parts)) {
+            (void)json_array_extend(orders, parts);
+        } else {
+            (void)json_array_append(orders, order);
+        }
     }
     return status;
 }
@@ -343,6 +385,10 @@ int cli_volume_operate(struct cli_session *s)
     }
     if (json_array_size(orders) == 0) {
         (void)json_array_append(orders, order);
+    }
+    if (status == CLI_DONE && instance == NULL && cli_is(order, "kind", "restore") &&
+        cli_is(order, "backup", "latest")) {
+        status = follow_sources(s, &selection, orders);
     }
     return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
 }

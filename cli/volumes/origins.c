@@ -10,6 +10,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "cli/volumes/sources.h"
 
 /* Map each app below `from` that has a backup to the app with its name below `to`. */
 static void
@@ -28,8 +29,10 @@ add_counterparts(const json_t *rows, const char *from, const char *to, json_t *p
 
 /* A project must not get only some of its data. A deleted service may lack its
  * counterpart, because it may have left the file long ago. */
-static int
-check_counterparts(struct cli_session *s, const json_t *instances, json_t *pairs)
+static int check_counterparts(struct cli_session *s,
+                              const json_t *instances,
+                              json_t *pairs,
+                              bool has_orders)
 {
     json_auto_t *list = NULL;
     int status = cli_get(s, "/v2/apps", &list);
@@ -43,7 +46,8 @@ check_counterparts(struct cli_session *s, const json_t *instances, json_t *pairs
             continue;
         }
         cli_hint(s, "%s has a backup, but there is no app %s.", from, id);
-        if (cli_find(instances, "app", from) != NULL || json_object_size(pairs) == 1) {
+        if (cli_find(instances, "app", from) != NULL ||
+            (json_object_size(pairs) == 1 && !has_orders)) {
             cli_error(
                 s, "Nothing is restored. Apply that project first, or name single apps.");
             status = CLI_NOT_FOUND;
@@ -53,16 +57,21 @@ check_counterparts(struct cli_session *s, const json_t *instances, json_t *pairs
     return status;
 }
 
+/* Returns NULL if an argument is not UTF-8. */
+static json_t *make_order(const struct cli_session *s, const char *from, const char *to)
+{
+    const struct cli_arguments *args = &s->args;
+    return json_pack("{s:s, s:s, s:s*, s:s*, s:s, s:s*, s:b, s:b}", "kind", "restore",
+                     "app", to, "of", from, "instance", cli_value(args, CLI_INSTEAD_OF),
+                     "backup", cli_value(args, CLI_FROM_BACKUP), "node",
+                     cli_value(args, CLI_AT_NODE), "force", cli_has(args, CLI_FORCE_MOVE),
+                     "emptyRest", cli_has(args, CLI_EMPTY_REST));
+}
+
 static int
 begin_restore(struct cli_session *s, const char *from, const char *to, json_t *out)
 {
-    const struct cli_arguments *args = &s->args;
-    json_auto_t *answer = NULL;
-    json_auto_t *order = json_pack(
-        "{s:s, s:s, s:s, s:s*, s:s, s:s*, s:b, s:b}", "kind", "restore", "app", to, "of",
-        from, "instance", cli_value(args, CLI_INSTEAD_OF), "backup",
-        cli_value(args, CLI_FROM_BACKUP), "node", cli_value(args, CLI_AT_NODE), "force",
-        cli_has(args, CLI_FORCE_MOVE), "emptyRest", cli_has(args, CLI_EMPTY_REST));
+    json_auto_t *answer = NULL, *order = make_order(s, from, to);
     if (order == NULL) {
         cli_error(s, "The arguments are not valid UTF-8.");
         return CLI_USAGE;
@@ -72,7 +81,37 @@ begin_restore(struct cli_session *s, const char *from, const char *to, json_t *o
     return status;
 }
 
-int cli_origins_restore(struct cli_session *s, json_t *out_operations)
+/* If the projects have given a volume to different apps, fill `orders`, and remove the
+ * pairs that these replace. */
+static int
+match_by_volume(struct cli_sources sources, const char *to, json_t *pairs, json_t *orders)
+{
+    CLI_AUTO_SELECTION selection = {0};
+    int status = cli_selection_read(sources.s, to, NULL, &selection);
+    sources.selection = &selection;
+    bool has_other = false;
+    const char *app;
+    const json_t *value;
+    json_object_foreach (selection.owners, app, value) {
+        json_auto_t *order = make_order(sources.s, NULL, app);
+        if (order != NULL && strrchr(app, '/') == app + strlen(to)) {
+            has_other |= cli_sources_split(&sources, order, orders);
+        }
+    }
+    if (!has_other) {
+        (void)json_array_clear(orders);
+    }
+    void *next;
+    json_object_foreach_safe (pairs, next, app, value) {
+        if (cli_find(orders, "of", app) != NULL ||
+            cli_find(orders, "app", json_string_value(value)) != NULL) {
+            (void)json_object_del(pairs, app);
+        }
+    }
+    return status;
+}
+
+int cli_origins_restore(struct cli_session *s, json_t *out_operations, json_t *out_orders)
 {
     mu_auto_free char *from = cli_app_id(s->args.words.v[0]);
     mu_auto_free char *to = cli_app_id(s->args.words.v[1]);
@@ -90,19 +129,29 @@ int cli_origins_restore(struct cli_session *s, json_t *out_operations)
     if (json_object_size(pairs) == 0) {
         return begin_restore(s, from, to, out_operations);
     }
-    if (json_object_size(pairs) > 1 &&
-        (cli_has(&s->args, CLI_INSTEAD_OF) ||
-         strcmp(cli_value(&s->args, CLI_FROM_BACKUP), "latest") != 0)) {
+    bool takes_latest = !cli_has(&s->args, CLI_INSTEAD_OF) &&
+                        strcmp(cli_value(&s->args, CLI_FROM_BACKUP), "latest") == 0;
+    if (json_object_size(pairs) > 1 && !takes_latest) {
         cli_error(s,
                   "Several apps of %s have backups. Name one of them, or give only "
                   "--backup=latest.",
                   from);
         return CLI_USAGE;
     }
-    status = check_counterparts(s, json_object_get(all, "instances"), pairs);
+    const struct cli_sources sources = {.s = s, .backups = all, .project = from};
+    status = takes_latest ? match_by_volume(sources, to, pairs, out_orders) : CLI_DONE;
+    bool has_orders = json_array_size(out_orders) > 0;
+    status = status != CLI_DONE ? status
+                                : check_counterparts(s, json_object_get(all, "instances"),
+                                                     pairs, has_orders);
     const char *origin;
     const json_t *app;
     json_object_foreach (pairs, origin, app) {
+        if (has_orders) {
+            (void)json_array_append_new(out_orders,
+                                        make_order(s, origin, json_string_value(app)));
+            continue;
+        }
         status = status != CLI_DONE
                      ? status
                      : begin_restore(s, origin, json_string_value(app), out_operations);

@@ -8,7 +8,10 @@
 struct cli_session;
 
 /* Begin the restores, and append their operations, also after a failure. Returns an exit
- * status. */
-int cli_origins_restore(struct cli_session *s, json_t *out_operations);
+ * status. If the restores must run one after the other, it appends their orders instead.
+ */
+int cli_origins_restore(struct cli_session *s,
+                        json_t *out_operations,
+                        json_t *out_orders);
 
 #endif

@@ -18,8 +18,9 @@ static const json_t *volume_entries(const json_t *app)
 }
 
 /* A leader before 0.5.0 does not tell the name in the file. */
-static const char *
-name_in_file(const struct cli_selection *selection, const char *owner, const char *volume)
+const char *cli_selection_name_in_file(const struct cli_selection *selection,
+                                       const char *owner,
+                                       const char *volume)
 {
     size_t i;
     const json_t *row;
@@ -37,7 +38,8 @@ static bool has_selected_name(const struct cli_selection *selection,
                               const char *volume)
 {
     return selection->name == NULL ||
-           strcmp(selection->name, name_in_file(selection, owner, volume)) == 0;
+           strcmp(selection->name,
+                  cli_selection_name_in_file(selection, owner, volume)) == 0;
 }
 
 static void
@@ -126,7 +128,7 @@ const char *cli_selection_other_volume(const struct cli_selection *selection,
         if (json_object_get(entry, "persistent") != NULL &&
             cli_volume_kind(app, volume) != MU_COMPOSE_PIN &&
             json_object_get(json_object_get(selection->owners, owner), volume) == NULL) {
-            return name_in_file(selection, owner, volume);
+            return cli_selection_name_in_file(selection, owner, volume);
         }
     }
     return NULL;

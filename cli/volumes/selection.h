@@ -31,6 +31,10 @@ void cli_selection_release(struct cli_selection *selection);
 #define CLI_AUTO_SELECTION                                                               \
     __attribute__((cleanup(cli_selection_release))) struct cli_selection
 
+/* The volume's key or relative path in the Compose file, or else `volume`. */
+const char *cli_selection_name_in_file(const struct cli_selection *selection,
+                                       const char *owner,
+                                       const char *volume);
 /* This is also true for the dropped and kept volumes of the project or service. */
 bool cli_selection_has_row(const struct cli_selection *selection, const json_t *row);
 /* Is the owner another service, whose volume the selected one merely mounts too? */

@@ -19,6 +19,7 @@ scripts = [
     ['applying', 300, 'root'],
     ['backup', 600, 'root zookeeper'],
     ['backup_contents', 900, 'root docker'],
+    ['backup_sources', 600, 'root docker'],
     ['backups_over_s3', 600, 'root debian_13'],
     ['bare_runners', 1800, 'root docker long', {'script': '../platforms/bare_runners', 'downloads': true}],
     ['behind_proxy', 600, 'root docker'],

@@ -77,7 +77,7 @@ PLUG_SHAPE(SHRUNK, SHRUNK_FIELDS);
     F(NUMBER, since) F(NUMBER, seen) F(NUMBER, failures) \
     F(RECORD_LIST, backups, BACKUP) F(RECORD, last, OUTCOME) F(RECORD, trial, OUTCOME) \
     F(FLAG, trialFailedAgain) F(TEXT, proven) F(NUMBER, accepted) \
-    F(RECORD_LIST, shrunk, SHRUNK)
+    F(RECORD_LIST, shrunk, SHRUNK) F(MAP, volumes)
 PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
 
 #define OPERATION_FIELDS(F) \
@@ -197,7 +197,7 @@ PLUG_SHAPE(GAP, GAP_FIELDS);
     INSTANCE_FIELDS(F) F(TEXT, instance) F(TEXT, host) F(FLAG, lost) F(TEXT, to) \
     F(TEXT, path) F(FLAG, targetExists) F(TEXT, repository) F(TEXT, next) \
     F(FLAG, overdue) F(LIST, backups) F(MAP, last) F(MAP, trial) F(TEXT, shrunk) \
-    F(RECORD_LIST, lacks, GAP) F(FLAG, standby) F(FLAG, idle)
+    F(RECORD_LIST, lacks, GAP) F(FLAG, standby) F(FLAG, idle) F(LIST, volumes)
 PLUG_SHAPE(INSTANCE_ROW, INSTANCE_ROW_FIELDS);
 
 /* Beside the public fields of the record. */

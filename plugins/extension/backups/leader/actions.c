@@ -482,6 +482,9 @@ static void take_results(struct bk_operation *o, const json_t *line)
     if (json_is_array(plug_get(line, RESULT.snapshots)) && o->ledger != NULL) {
         plug_set(o->ledger, LEDGER.backups, plug_share(line, RESULT.snapshots));
     }
+    if (action == BK_UPLOAD && o->ledger != NULL) {
+        plug_set(o->ledger, LEDGER.volumes, plug_share(line, RESULT.volumes));
+    }
     if (action == BK_COMPARE &&
         !plug_has_text(line, RESULT.stamp, plug_get_text(o->record, OPERATION.stamp))) {
         fail_action(o, "something has written to its new volumes");

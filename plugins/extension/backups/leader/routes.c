@@ -108,6 +108,19 @@ static json_t *public_part(const json_t *record)
     return out;
 }
 
+/* The names of the volumes in the newest backup, or NULL if they are unknown. */
+static json_t *list_saved_volumes(const json_t *ledger)
+{
+    const char *name;
+    const json_t *bytes;
+    json_t *volumes = plug_get(ledger, LEDGER.volumes);
+    json_t *names = volumes != NULL ? json_array() : NULL;
+    json_object_foreach (volumes, name, bytes) {
+        json_array_append_new(names, json_string(name));
+    }
+    return names;
+}
+
 static bool is_listed(const struct call *c, const json_t *object)
 {
     const char *app = plug_get_text(object, INSTANCE.app);
@@ -184,6 +197,7 @@ static void list_instance(void *arg, const struct bk_instance *i)
     plug_set(row, INSTANCE_ROW.overdue, json_boolean(i->is_overdue));
     plug_set(row, INSTANCE_ROW.backups,
              public_parts(plug_get(i->ledger, LEDGER.backups), NULL));
+    plug_set(row, INSTANCE_ROW.volumes, list_saved_volumes(i->ledger));
     plug_set(row, INSTANCE_ROW.last, public_part(plug_get(i->ledger, LEDGER.last)));
     plug_set(row, INSTANCE_ROW.trial, public_part(plug_get(i->ledger, LEDGER.trial)));
     mu_auto_free char *shrunk =
@@ -210,6 +224,7 @@ static json_t *list_former(const struct call *c)
             plug_set(row, INSTANCE_ROW.repository, plug_share(ledger, LEDGER.repository));
             plug_set(row, INSTANCE_ROW.backups,
                      public_parts(plug_get(ledger, LEDGER.backups), NULL));
+            plug_set(row, INSTANCE_ROW.volumes, list_saved_volumes(ledger));
             json_array_append(rows, row);
         }
     }

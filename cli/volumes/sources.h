@@ -1,0 +1,23 @@
+/* Finds the backups that have the volumes of a Compose project.
+ *
+ * A backup belongs to the app that owned the volumes. That owner depends on the project's
+ * history, so a new deploy of the same file can choose another. The name of a volume is
+ * the same in every deploy. */
+#ifndef MU_CLI_VOLUMES_SOURCES_H
+#define MU_CLI_VOLUMES_SOURCES_H
+
+#include "cli/volumes/selection.h"
+
+struct cli_sources {
+    struct cli_session *s;
+    const struct cli_selection *selection; /* the volumes to restore */
+    const json_t *backups;                 /* the response of GET /muster/backups */
+    const char *project; /* whose backups count. NULL: that of the restored app */
+};
+
+/* `order` restores the latest backup into its `app`. Append a copy to `out` for each app
+ * that is known to have the newest backup of one of its volumes. These orders must run
+ * one after the other. Returns whether one of those apps has another name. */
+bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t *out);
+
+#endif

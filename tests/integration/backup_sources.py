@@ -1,0 +1,86 @@
+"""A restore finds each volume of a Compose project, whichever app owned it at the time of the backup. Run under with-dockerd."""
+import json
+import sys
+
+import cluster
+from backup_contents import BACKUP, add_target, muster
+from cluster import check, wait
+
+IDLE = {"image": "busybox", "command": ["sleep", "9999"], "stop_signal": "SIGKILL", "x-muster": {"release": {"watchSeconds": 0}}}
+APP = {**IDLE, "volumes": ["rows:/rows", "uploads:/uploads"], "x-muster": {**IDLE["x-muster"], "backup": BACKUP}}
+CRON_JOB = {"image": "busybox", "command": "true", "volumes": ["rows:/rows"], "x-muster": {"schedule": BACKUP["schedule"]}}
+WORKER = {**IDLE, "volumes": ["uploads:/uploads"]}
+HOST = cluster.Cluster(["--services"], resources="cpus:8;mem:4096;disk:200000")
+
+
+class Project:
+    def __init__(self, name):
+        self.name = name
+
+    def compose(self, *words, code=0):
+        return muster(HOST, "compose", "-f", HOST.dir / "compose.json", "-p", self.name, *words, code=code)
+
+    def up(self, **services):
+        (HOST.dir / "compose.json").write_text(json.dumps({"services": services, "volumes": {"rows": {}, "uploads": {}}}))
+        self.compose("up", "--wait", "--remove-orphans")
+
+    def write(self, text):
+        self.compose("exec", "app", "sh", "-c", f"echo {text} | tee /rows/f /uploads/f")
+
+    def check(self, text):
+        HOST.wait_running(f"{self.name}/app", 1)
+        found = self.compose("exec", "app", "cat", "/rows/f", "/uploads/f").split()
+        check(found == [text, text], f"both volumes of {self.name} have the text {text}", found)
+
+
+def restore_into_staging_and_a_new_deploy(name, first, second):
+    shop, staging = Project(name), Project(f"{name}-staging")
+    shop.up(app=APP, **first)
+    shop.up(app=APP, **second)
+    shop.write("saved")
+    shop.compose("backup")
+    staging.up(app=APP, **second)
+    check("The newest backup of the volume" in muster(HOST, "volume", "restore", shop.name, staging.name, "--backup=latest"), "the restore names the other source")
+    staging.check("saved")
+    shop.compose("down", "--remove-project")
+    shop.up(app=APP, **second)
+    shop.compose("restore", "--backup=latest")
+    shop.check("saved")
+    shop.write("newer")
+    shop.compose("backup")
+    shop.write("unsaved")
+    shop.compose("restore", "--backup=latest")
+    shop.check("newer")
+
+
+def a_volume_that_became_shared():
+    restore_into_staging_and_a_new_deploy("shop", {}, {"tidy": CRON_JOB})
+
+
+def a_volume_that_is_no_longer_shared():
+    restore_into_staging_and_a_new_deploy("blog", {"worker": WORKER}, {})
+
+
+def a_cron_job_may_read_the_volume_of_a_dump():
+    dump = {**BACKUP, "method": "command", "cmd": "cp /rows/f /rows/dump", "path": "/rows/dump"}
+    wiki = Project("wiki")
+    wiki.up(app={**APP, "x-muster": {**APP["x-muster"], "backup": dump}}, upload=CRON_JOB)
+    wiki.write("saved")
+    wiki.compose("backup")
+    wiki.compose("exec", "app", "rm", "/rows/dump")
+    wiki.compose("restore", "--backup=latest")
+    check(wiki.compose("exec", "app", "cat", "/rows/dump") == "saved\n", "the dump is back")
+
+
+def main():
+    cluster.use_cheaper_programs()
+    with HOST:
+        wait(lambda: HOST.ask("GET", "/muster/network")[2].get("is_ready"), "the private network is ready")
+        add_target(HOST)
+        try:
+            cluster.main(a_volume_that_became_shared, *cluster.if_long(a_volume_that_is_no_longer_shared, a_cron_job_may_read_the_volume_of_a_dump))
+        except SystemExit as end:
+            return end.code
+
+
+sys.exit(main())
