@@ -14,7 +14,21 @@ static const char *latest_time(const json_t *row)
     return cli_text(json_array_get(json_object_get(row, "backups"), 0), "time");
 }
 
-/* The rows of the project's apps that have backups, oldest first. */
+/* The leader restores an app's newest backup, whichever target has it. */
+static void drop_older_rows(json_t *saved)
+{
+    json_auto_t *seen = json_object();
+    for (size_t i = json_array_size(saved); i-- > 0;) {
+        const char *app = cli_text(json_array_get(saved, i), "app");
+        if (json_object_get(seen, app) != NULL) {
+            (void)json_array_remove(saved, i);
+        } else {
+            (void)json_object_set_new(seen, app, json_true());
+        }
+    }
+}
+
+/* One row for each app of the project that has backups, oldest first. */
 static json_t *list_saved(const json_t *backups, const char *project)
 {
     static const char *const lists[] = {"instances", "former"};
@@ -34,6 +48,7 @@ static json_t *list_saved(const json_t *backups, const char *project)
             (void)json_array_insert(saved, at, row);
         }
     }
+    drop_older_rows(saved);
     return saved;
 }
 
@@ -88,6 +103,10 @@ bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t 
     if (!cli_has_private_form(app) && !cli_is_volume_owner(app)) {
         return false;
     }
+    /* The restore of a dump must leave the database's own files as they are. */
+    if (cli_is(json_object_get(app, "backup"), "method", "command")) {
+        return false;
+    }
     mu_auto_free char *project = sources->project != NULL
                                      ? mu_xstrdup(sources->project)
                                      : mu_xstrndup(owner, (size_t)(name - owner));
@@ -103,7 +122,7 @@ bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t 
     size_t i, first = json_array_size(out);
     json_array_foreach (saved, i, row) {
         const char *source = cli_text(row, "app");
-        if (json_object_del(chosen, source) < 0) {
+        if (json_object_get(chosen, source) == NULL) {
             continue;
         }
         json_t *part = json_copy(order);
@@ -116,4 +135,24 @@ bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t 
         (void)json_array_append_new(out, part);
     }
     return has_other;
+}
+
+bool cli_sources_can_place(const struct cli_sources *sources, const char *source)
+{
+    size_t i;
+    const json_t *name;
+    json_t *volumes;
+    const char *owner;
+    json_auto_t *saved = list_saved(sources->backups, sources->project),
+                *present = json_object();
+    json_object_foreach (sources->selection->owners, owner, volumes) {
+        (void)json_object_update(present, volumes);
+    }
+    bool can = true;
+    json_array_foreach (json_object_get(cli_find(saved, "app", source), "volumes"), i,
+                        name) {
+        can &= json_is_string(name) &&
+               json_object_get(present, json_string_value(name)) != NULL;
+    }
+    return can;
 }

@@ -19,5 +19,7 @@ struct cli_sources {
  * that is known to have the newest backup of one of its volumes. These orders must run
  * one after the other. Returns whether one of those apps has another name. */
 bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t *out);
+/* Whether the selection has each volume of that app's latest backup. Needs `project`. */
+bool cli_sources_can_place(const struct cli_sources *sources, const char *source);
 
 #endif

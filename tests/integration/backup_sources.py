@@ -3,7 +3,7 @@ import json
 import sys
 
 import cluster
-from backup_contents import BACKUP, add_target, muster
+from backup_contents import BACKUP, add_target, define, muster
 from cluster import check, wait
 
 IDLE = {"image": "busybox", "command": ["sleep", "9999"], "stop_signal": "SIGKILL", "x-muster": {"release": {"watchSeconds": 0}}}
@@ -61,15 +61,35 @@ def a_volume_that_is_no_longer_shared():
     restore_into_staging_and_a_new_deploy("blog", {"worker": WORKER}, {})
 
 
+def another_app_with_the_name_of_a_volume_is_no_source():
+    crm = Project("crm")
+    crm.up(app=APP)
+    crm.write("mine")
+    crm.compose("backup")
+    define(HOST, ["rows"], BACKUP, app="/crm/legacy")
+    muster(HOST, "volume", "backup", "crm/legacy")
+    muster(HOST, "volume", "restore", "crm/app", "--backup=latest")
+    crm.check("mine")
+    half = Project("half")
+    half.up(worker=WORKER)
+    muster(HOST, "app", "delete", "crm/legacy")
+    check("Nothing is restored" in muster(HOST, "volume", "restore", "crm", "half", "--backup=latest", code=4), "a project does not get half of its data")
+
+
 def a_cron_job_may_read_the_volume_of_a_dump():
     dump = {**BACKUP, "method": "command", "cmd": "cp /rows/f /rows/dump", "path": "/rows/dump"}
     wiki = Project("wiki")
+    wiki.up(app=APP, worker={**IDLE, "volumes": APP["volumes"]})
+    wiki.write("old")
+    wiki.compose("backup")
+    wiki.compose("down", "--remove-project")
     wiki.up(app={**APP, "x-muster": {**APP["x-muster"], "backup": dump}}, upload=CRON_JOB)
     wiki.write("saved")
     wiki.compose("backup")
     wiki.compose("exec", "app", "rm", "/rows/dump")
     wiki.compose("restore", "--backup=latest")
     check(wiki.compose("exec", "app", "cat", "/rows/dump") == "saved\n", "the dump is back")
+    wiki.check("saved")
 
 
 def main():
@@ -78,7 +98,8 @@ def main():
         wait(lambda: HOST.ask("GET", "/muster/network")[2].get("is_ready"), "the private network is ready")
         add_target(HOST)
         try:
-            cluster.main(a_volume_that_became_shared, *cluster.if_long(a_volume_that_is_no_longer_shared, a_cron_job_may_read_the_volume_of_a_dump))
+            cluster.main(a_volume_that_became_shared, *cluster.if_long(
+                a_volume_that_is_no_longer_shared, another_app_with_the_name_of_a_volume_is_no_source, a_cron_job_may_read_the_volume_of_a_dump))
         except SystemExit as end:
             return end.code
 

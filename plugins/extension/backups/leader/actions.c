@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "apps/applying/owners.h"
+#include "apps/compose_service.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
@@ -476,6 +478,17 @@ static void take_download(struct bk_operation *o, const json_t *line)
     answer_status(o, carried != NULL ? 0 : MU_E_CONFLICT, err.text);
 }
 
+/* Only in a Compose project does a name mean the same volume in every app. */
+static void note_saved_volumes(struct bk_operation *o, const json_t *upload)
+{
+    struct mu_app *app = bk_app(o->env, plug_get_text(o->record, OPERATION.app));
+    bool is_of_compose =
+        app != NULL && (plug_is_compose_service(app) || plug_only_owns_volumes(app));
+    plug_set(o->ledger, LEDGER.volumes,
+             is_of_compose ? plug_share(upload, RESULT.volumes) : NULL);
+    mu_app_unref(app);
+}
+
 static void take_results(struct bk_operation *o, const json_t *line)
 {
     enum bk_action action = *o->machine.at;
@@ -483,7 +496,7 @@ static void take_results(struct bk_operation *o, const json_t *line)
         plug_set(o->ledger, LEDGER.backups, plug_share(line, RESULT.snapshots));
     }
     if (action == BK_UPLOAD && o->ledger != NULL) {
-        plug_set(o->ledger, LEDGER.volumes, plug_share(line, RESULT.volumes));
+        note_saved_volumes(o, line);
     }
     if (action == BK_COMPARE &&
         !plug_has_text(line, RESULT.stamp, plug_get_text(o->record, OPERATION.stamp))) {

@@ -1289,7 +1289,7 @@ export interface SavedInstance {
   repository?: string; // Repository in the target.
   path?: string; // What the method `command` saves.
   backups: SavedBackup[]; // Backups, newest first.
-  volumes?: string[]; // The `containerPath` of each volume in the newest backup. Absent if unknown.
+  volumes?: string[]; // The `containerPath` of each volume in the newest backup. Only for a Compose project, and absent if unknown.
   lacks?: {
     path: string; // Path of the mount.
     message: string; // Why the mount is not backed up.
@@ -1328,7 +1328,7 @@ export interface BackupList {
     to: string; // Backup target name.
     repository?: string; // Repository in the target.
     backups: SavedBackup[]; // The instance's backups.
-    volumes?: string[]; // The `containerPath` of each volume in the newest backup. Absent if unknown.
+    volumes?: string[]; // The `containerPath` of each volume in the newest backup. Only for a Compose project, and absent if unknown.
   }[]; // Backups of instances that no longer exist.
   operations: BackupOperation[]; // Current and recent operations.
 }
