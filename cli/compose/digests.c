@@ -55,8 +55,9 @@ static const json_t *find_stored(const struct digest_choice *d, const struct cmp
     return user != NULL ? user : json_null();
 }
 
-static bool
-has_policy(const struct cli_session *s, const struct cmp_app *a, const char *policy)
+bool cmp_has_pull_policy(const struct cli_session *s,
+                         const struct cmp_app *a,
+                         const char *policy)
 {
     const char *flag = cli_pulls_override(s);
     return flag != NULL ? strcmp(flag, policy) == 0
@@ -68,7 +69,7 @@ static bool is_new_to_jobs_only(const struct digest_choice *d, const struct cmp_
 {
     const char *image = cmp_image_name(job);
     if (json_object_get(d->table.names, image) != NULL ||
-        has_policy(d->s, job, "never")) {
+        cmp_has_pull_policy(d->s, job, "never")) {
         return false;
     }
     for (size_t i = 0; i < d->all->count; i++) {
@@ -85,7 +86,7 @@ add_pull(const struct digest_choice *d, const struct cmp_app *a, struct cli_pull
 {
     const char *image = cmp_image_name(a);
     const json_t *stored = find_stored(d, a);
-    bool is_asked = has_policy(d->s, a, "always") &&
+    bool is_asked = cmp_has_pull_policy(d->s, a, "always") &&
                     (stored != NULL || json_object_get(d->table.names, image) != NULL);
     if (!is_asked && !(a->is_job && is_new_to_jobs_only(d, a))) {
         return;
@@ -140,7 +141,7 @@ static int pull_images(const struct digest_choice *d)
 static const char *expected_digest(const struct digest_choice *d, const struct cmp_app *a)
 {
     const char *image = cmp_image_name(a), *fresh = cli_text(d->fresh, image);
-    if (fresh[0] != '\0' || has_policy(d->s, a, "always")) {
+    if (fresh[0] != '\0' || cmp_has_pull_policy(d->s, a, "always")) {
         return fresh;
     }
     const json_t *entry = find_stored(d, a);

@@ -15,6 +15,10 @@ json_t *cmp_digests_choose(struct cmp_choice *c, struct cmp_apps *all);
 void cmp_digests_adopt(struct cmp_apps *all,
                        const struct cmp_app *a,
                        const json_t *facts);
+/* Whether --pull, or else the service's `pull_policy`, is this word. */
+bool cmp_has_pull_policy(const struct cli_session *s,
+                         const struct cmp_app *a,
+                         const char *policy);
 /* The name of the service's image, or "". */
 const char *cmp_image_name(const struct cmp_app *a);
 

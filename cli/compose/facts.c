@@ -248,7 +248,10 @@ static bool adopt_local_image(struct cmp_choice *c,
     json_auto_t *wish = json_pack("{s:s++, s:b, s:s}", "path", all->group, "/",
                                   owner->name, "isJob", owner->is_job, "local", q->image);
     json_auto_t *image = NULL;
-    if (c->images != NULL && c->status == CLI_DONE) {
+    /* The copy on this machine may be older than the deployed image. */
+    bool must_pull = cmp_has_pull_policy(c->s, a, "always") &&
+                     !cli_skips_guard(&c->s->args, GUARD_PULL);
+    if (c->images != NULL && c->status == CLI_DONE && !must_pull) {
         c->status = cli_images_adopt(c->s, c->images, wish, &found, &image);
     }
     if (image != NULL) {

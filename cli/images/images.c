@@ -517,11 +517,18 @@ int cli_images_adopt(struct cli_session *s,
         !must_push(found, choice.local, tag, strcmp(stored, tag) == 0)) {
         return status;
     }
-    if (!plug_image_is_pushed(stored)) {
-        cli_hint(s, "Native hosts cannot pull %s, so %s gets the image of this machine.",
-                 tag, cli_text(wish, "path"));
+    status = name_chosen_image(s, all, wish, &choice, out);
+    bool is_published = is_published_as(choice.local, tag);
+    if (status == CLI_DONE && (!plug_image_is_pushed(stored) ||
+                               (is_published && !cli_is(*out, "name", stored)))) {
+        cli_hint(s,
+                 "Native hosts cannot pull %s, so %s gets the image of this machine.%s",
+                 tag, cli_text(wish, "path"),
+                 is_published ? " If its registry needs a login, deploy with "
+                                "--with-registry-auth instead."
+                              : "");
     }
-    return name_chosen_image(s, all, wish, &choice, out);
+    return status;
 }
 
 int cli_images_pack(struct cli_session *s,

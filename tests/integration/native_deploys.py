@@ -47,6 +47,9 @@ def a_native_host_gets_built_and_local_images():
         c.wait_quiet()
         deploy(s, "apply -f compose.yaml", services)
         says(s, "mine", "second")
+        make_image(s, r, "mine", "stale")
+        deploy(s, "compose up -d --pull always", services, 1, "cannot be pulled")
+        says(s, "mine", "second")
 
 
 def add_agent(c, name, runtime, *flags):
