@@ -9,7 +9,8 @@
 /* A number that enum mu_query_type leaves free. key: a job's id, or NULL for all. */
 enum { PLUG_Q_JOB = 16 };
 /* A key of PLUG_Q_JOB, if a hostname follows: the jobs whose constraints allow no host
- * with a Docker engine but this one. */
+ * with a Docker engine but this one. A stopped app is on no host either, so it gets such
+ * a row too if it needs an engine. */
 #define PLUG_JOBS_OF_ENGINE "only-engine:"
 /* A key of MU_Q_APP_VERSIONS that is no id: each version that a rollback or a cancelled
  * deployment can bring back, also of deleted apps. A row has only `app`. */

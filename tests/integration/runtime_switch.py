@@ -152,6 +152,11 @@ def settings_that_need_docker_are_named_for_services_and_jobs():
         check(status == 0 and "night.lost could not run" in said, "a new job without a host gets a warning", said)
         said = muster(c, "node", "switch", "engine", "native", "--dry-run")[1]
         check("night.tied cannot follow" in said and "night.free" not in said, "the switch names the job that has no other engine", said)
+        stopped = {**logged, "scale": 0}
+        status, said = up("rest", {"tied": {**stopped, **on("!= second")}, "free": stopped})
+        check(status == 0, "the stopped services are stored", said)
+        said = muster(c, "node", "switch", "engine", "native", "--dry-run")[1]
+        check("/rest/tied cannot follow" in said and "/rest/free" not in said, "so it does with a stopped service", said)
 
 
 def a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks():

@@ -16,6 +16,8 @@
 #include <muster/time.h>
 
 #include "advice.h"
+#include "apps/app_engine.h"
+#include "apps/applying/owners.h"
 #include "apps/job_view.h"
 #include "apps/last_backup.h"
 #include "apps/task_key.h"
@@ -347,15 +349,32 @@ struct engine_job_query {
     struct job_query matches;
 };
 
-static void on_job_of_engine(void *arg, const struct job_row *row)
+static bool has_only_that_engine(const struct engine_job_query *q,
+                                 const struct mu_app *app)
 {
-    struct engine_job_query *q = arg;
-    struct runtime_engines engines = {.app = row->job->task, .hostname = q->hostname};
+    struct runtime_engines engines = {.app = app, .hostname = q->hostname};
     /* After an error, no host counts. */
     (void)q->core->query_master(q->core, PLUG_Q_ENGINE_HOSTS, NULL, runtime_note_engine,
                                 &engines);
-    if (engines.has_named_host && !engines.has_other_host) {
+    return engines.has_named_host && !engines.has_other_host;
+}
+
+static void on_job_of_engine(void *arg, const struct job_row *row)
+{
+    struct engine_job_query *q = arg;
+    if (has_only_that_engine(q, row->job->task)) {
         on_queried_job(&q->matches, row);
+    }
+}
+
+static void on_app_of_engine(void *arg, const void *row)
+{
+    const struct engine_job_query *q = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    MU_AUTO_BUF(setting, 4096);
+    if (app->instances == 0 && !plug_only_owns_volumes(app) && plug_app_is_docker(app) &&
+        plug_app_needs_engine(app, &setting) && has_only_that_engine(q, app)) {
+        q->matches.cb(q->matches.arg, &(struct plug_job_row){.id = app->id, .task = app});
     }
 }
 
@@ -370,7 +389,12 @@ static int query_job(struct scheduler_driver *r, const char *id, mu_row_cb cb, v
     size_t len = strlen(PLUG_JOBS_OF_ENGINE);
     if (id != NULL && strncmp(id, PLUG_JOBS_OF_ENGINE, len) == 0) {
         struct engine_job_query of_engine = {r->core, id + len, q};
-        return calls->jobs(instance, NULL, SIZE_MAX, on_job_of_engine, &of_engine);
+        struct mu_now t = now(r);
+        int rc = scheduler_query(r->machine, &t, MU_Q_APPS, NULL, on_app_of_engine,
+                                 &of_engine);
+        return rc < 0
+                   ? rc
+                   : calls->jobs(instance, NULL, SIZE_MAX, on_job_of_engine, &of_engine);
     }
     return id != NULL ? calls->job(instance, id, on_queried_job, &q)
                       : calls->jobs(instance, NULL, SIZE_MAX, on_queried_job, &q);
