@@ -230,6 +230,17 @@ def a_renamed_service_has_its_backups_under_its_new_name():
         check("is done" in p("backup", "new").stdout, "a dropped volume does not block the backup")
 
 
+def a_failed_up_after_down_starts_the_last_good_version():
+    watched = {"x-muster": {"release": {"watchSeconds": 60}}}
+    with Project("revived", web=service(scale=2), worker=service("echo good"), spare=service(scale=0)) as p:
+        p("up", "--wait")
+        p("down")
+        p.change(worker=service("exit 1", **watched), spare=service(scale=1))
+        check("runs release 1 again" in p("up", "--wait", status=1).stderr, "the release is rolled back")
+        wait(lambda: [len(p.ids(name)) for name in ("web", "worker", "spare")] == [2, 1, 0], "the services of release 1 run", 20)
+        check("exit 1" not in p("exec", "worker", "cat", "/proc/1/cmdline", who="operator").stdout, "the worker has its good version")
+
+
 def up_leaves_the_watch_and_the_services_to_the_cluster():
     with Project("watch", web=service("echo first"), other=service()) as p:
         with p.begin("up") as up:
@@ -529,7 +540,7 @@ def main():
         for role in "viewer", "deployer", "operator":
             ports = ["--ports=81,8400"] * (role != "viewer")
             token = muster("token", "create", role, f"--role={role}",
-                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts,/rename-a,/rename-b", *ports, who="admin").stdout.strip()
+                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts,/rename-a,/rename-b,/revived", *ports, who="admin").stdout.strip()
             USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
@@ -539,7 +550,7 @@ def main():
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,
-                                          a_renamed_service_has_its_backups_under_its_new_name))
+                                          a_renamed_service_has_its_backups_under_its_new_name, a_failed_up_after_down_starts_the_last_good_version))
         except SystemExit as end:
             return end.code
 

@@ -346,6 +346,12 @@ static void undo(struct scheduler *s, struct proposal *p, const struct deploymen
         }
         const struct mu_app *back =
             protects ? release_protected_version(d, c) : mu_app_ref(old);
+        if (p->command->is_automatic && release_keeps_started(c)) {
+            struct mu_app *started = mu_app_clone(back);
+            started->instances = c->to->instances;
+            mu_app_unref(back);
+            back = started;
+        }
         go_back(p, now, back);
         mu_app_unref(back);
     }

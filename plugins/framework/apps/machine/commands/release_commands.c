@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
 #include "apps/compose/wording.h"
 #include "apps/compose_service.h"
 #include "apps/rollback/protection.h"
@@ -54,6 +55,15 @@ static bool is_route_of_old_version(const void *arg, const struct mu_exposed *ro
         }
     }
     return false;
+}
+
+bool release_keeps_started(const struct scheduler_change *c)
+{
+    const struct mu_app *old = release_old_version(c);
+    /* A version that was deployed without instances has never run. */
+    return c->to != NULL && c->to->instances > 0 && old->instances == 0 &&
+           old->last_config_ms < old->version_ms && plug_is_compose_service(old) &&
+           !plug_only_owns_volumes(old);
 }
 
 const struct mu_app *release_protected_version(const struct deployment *d,
