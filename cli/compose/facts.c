@@ -2,6 +2,9 @@
 #include "cli/compose/facts.h"
 
 #include <string.h>
+#include <time.h>
+
+#include <muster/time.h>
 
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
@@ -261,6 +264,28 @@ static bool adopt_local_image(struct cmp_choice *c,
     return image != NULL;
 }
 
+/* Without a digest, no definition changes when `docker build` or `docker load` moves the
+ * tag. But a container cannot have an image that is younger than itself. */
+static void note_if_outdated(struct cmp_apps *all,
+                             const struct cmp_app *a,
+                             const struct image_search *q)
+{
+    int64_t created_ms, started_ms;
+    if (strchr(q->image, '@') != NULL ||
+        mu_time_parse(cli_text(q->facts, "created"), &created_ms, NULL) < 0 ||
+        created_ms / 1000 > time(NULL)) {
+        return;
+    }
+    size_t i;
+    const json_t *task, *app = cli_find(all->cluster->apps, "id", a->id);
+    json_array_foreach (json_object_get(app, "tasks"), i, task) {
+        if (mu_time_parse(cli_text(task, "startedAt"), &started_ms, NULL) == 0 &&
+            started_ms < created_ms) {
+            cmp_json_set(all->out->outdated, a->id, json_string(q->image));
+        }
+    }
+}
+
 static void take_search_result(struct cmp_choice *c,
                                struct cmp_apps *all,
                                struct cmp_app *a,
@@ -273,6 +298,7 @@ static void take_search_result(struct cmp_choice *c,
         return;
     }
     cmp_digests_adopt(all, a, q->facts);
+    note_if_outdated(all, a, q);
     if (!all->is_private) {
         a->volume_facts = q->facts;
     } else if (q->facts != NULL) {

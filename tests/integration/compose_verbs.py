@@ -241,6 +241,27 @@ def a_failed_up_after_down_starts_the_last_good_version():
         check("exit 1" not in p("exec", "worker", "cat", "/proc/1/cmdline", who="operator").stdout, "the worker has its good version")
 
 
+def up_deploys_an_image_that_was_rebuilt_on_the_host():
+    migrate = {"image": "rebuilt", "command": "cp /version /data/schema", "volumes": ["data:/data"]}
+    web = service(image="rebuilt", volumes=["data:/data"], depends_on={"migrate": {"condition": "service_completed_successfully"}})
+    with Project("revived", {"volumes": {"data": {}}}, web=web, migrate=migrate, other=service()) as p:
+        def build(version):
+            subprocess.run(["docker", "build", "-t", "rebuilt", "-"], input=f"FROM busybox\nRUN echo {version} >/version", text=True, capture_output=True, check=True)
+        build("first")
+        p("up", "--wait")
+        before, other = p.ids("web"), p.ids("other")
+        build("second")
+        p("up", "--wait", "--no-recreate")
+        p("up", "--wait", "other")
+        check(p.ids("web") == before, "the options that spare a service hold")
+        said = p("up", "--wait")
+        check("newer image" in said.stderr and "Nothing to change" not in said.stdout + said.stderr, "the command says why it restarts", said)
+        check(p("exec", "web", "cat", "/version", "/data/schema", who="operator").stdout == "second\nsecond\n", "the new image runs, after its migration")
+        before = p.ids("web")
+        p("up", "--wait")
+        check((p.ids("web"), p.ids("other")) == (before, other), "nothing else restarts")
+
+
 def up_leaves_the_watch_and_the_services_to_the_cluster():
     with Project("watch", web=service("echo first"), other=service()) as p:
         with p.begin("up") as up:
@@ -550,7 +571,8 @@ def main():
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,
-                                          a_renamed_service_has_its_backups_under_its_new_name, a_failed_up_after_down_starts_the_last_good_version))
+                                          a_renamed_service_has_its_backups_under_its_new_name, a_failed_up_after_down_starts_the_last_good_version,
+                                          up_deploys_an_image_that_was_rebuilt_on_the_host))
         except SystemExit as end:
             return end.code
 
