@@ -308,6 +308,26 @@ static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
 
 /* ---- volumes ---- */
 
+/* After `down`, Docker Compose fills a new anonymous volume from the image. */
+static void warn_of_hidden_image(struct cmp_apps *all,
+                                 const struct cmp_app *a,
+                                 const struct cmp_node *entry)
+{
+    const json_t *stored = cli_find(all->cluster->apps, "id", a->id);
+    const json_t *docker =
+        json_object_get(json_object_get(stored, "container"), "docker");
+    const char *target = cmp_text(entry, "target", "");
+    if (stored != NULL && cli_integer(stored, "instances") == 0 && cmp_replicas(a) > 0 &&
+        !cli_is(docker, "image", cli_text(a->docker, "image"))) {
+        cmp_warn(
+            all->r, entry,
+            "The anonymous volume %s of '%s' keeps its files, which hide those of the "
+            "new image. If it holds nothing to keep, write 'x-muster: {mounts: {%s: "
+            "temporary}}'.",
+            target, a->service->key, target);
+    }
+}
+
 static struct cmp_store *
 unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *entry)
 {
@@ -331,6 +351,8 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
                                                "and stops before its replacement starts. "
                                              : "",
                          target));
+    } else if (cmp_is(entry, "of", a->name)) {
+        warn_of_hidden_image(all, a, entry);
     }
     struct cmp_store *store = cmp_store_get(all, name, target, entry);
     store->kind = MU_COMPOSE_ANONYMOUS;
