@@ -1,4 +1,5 @@
 """The how-to of docs/how-to/maintenance.md: a host with a database is drained, and a dead host is removed and joins again."""
+import re
 import shutil
 
 import cluster
@@ -123,5 +124,22 @@ def a_dead_host_is_listed_and_removed_and_joins_again():
         check("volume restore" not in user.out("status", "--details"), "the status offers no restore without a backup")
 
 
+def the_advice_for_a_reinstalled_host_spares_its_new_agent():
+    with Cluster(docker="", two_processes=True) as c:
+        user = User(c)
+        host, task = add_host_with_database(c)
+        wait(lambda: starts(c) == 1, "the database has written")
+        host.kill()
+        shutil.rmtree(c.dir / "host-03")
+        host.start()
+        wait(lambda: node(c).get("status") == "active" and node(c)["id"] != task["slaveId"], "the host has a new agent")
+        problems = wait(lambda: [p for p in c.get("/muster/status")["problems"] if "its volumes on host-03 are lost" in p], "the status names the loss", 30)
+        check("node remove" not in str(problems), "it does not advise a removal", problems)
+        advice = wait(lambda: re.search(r"'muster (volume delete \S+)' starts it with empty volumes", user.out("app", "why", "db")), "why names the way on", 150)
+        user.run(*advice[1].split())
+        wait(lambda: starts(c) == 1, "the database starts on the new agent")
+
+
 if __name__ == "__main__":
-    cluster.main(a_drain_waits_for_the_only_instance_of_a_database, drain_agent_has_the_default_deadline, a_dead_host_is_listed_and_removed_and_joins_again)
+    cluster.main(a_drain_waits_for_the_only_instance_of_a_database, drain_agent_has_the_default_deadline, a_dead_host_is_listed_and_removed_and_joins_again,
+                 *cluster.if_long(the_advice_for_a_reinstalled_host_spares_its_new_agent))

@@ -623,6 +623,17 @@ struct home_search {
     struct mst_stranded found;
 };
 
+static bool has_node_named(const struct mst_cluster *c, const char *host)
+{
+    const struct mst_node *nodes = c->nodes.v;
+    for (size_t i = 0; i < c->nodes.count; i++) {
+        if (strcmp(nodes[i].host, host) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void note_stranded(void *arg, const void *row)
 {
     struct home_search *s = arg;
@@ -634,10 +645,12 @@ static void note_stranded(void *arg, const void *row)
     if (s->found.host != NULL || is_present || !h->is_wanted || h->volume_count == 0) {
         return;
     }
+    /* The master forgets an agent when its host is reinstalled. */
+    bool is_gone = h->is_lost || (lost == NULL && has_node_named(s->c, h->host));
     s->found = (struct mst_stranded){.host = keep(s->c, h->host),
                                      .owner = keep(s->c, h->app_id),
                                      .number = h->number,
-                                     .absence = h->is_lost     ? MST_REMOVED
+                                     .absence = is_gone ? MST_REMOVED
                                                 : lost != NULL ? lost->absence
                                                                : MST_SILENT};
 }

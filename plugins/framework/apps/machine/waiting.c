@@ -380,7 +380,9 @@ static void put_awaited_home(const struct scheduler *s,
                                      .runtimes = h->runtimes,
                                      .is_tied = true};
     struct match_result unfit = {0};
-    if (h->is_missing) {
+    bool is_reinstalled = mu_omap_get(&s->hosts.all, h->agent_id.s) == NULL &&
+                          absence_has_agent_on(s, h->host);
+    if (h->is_missing || is_reinstalled) {
         missing_put_waiting(s, def, h, out);
     } else if (h->resize.why != NULL) {
         (void)mu_buf_printf(

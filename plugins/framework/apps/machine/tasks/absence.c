@@ -130,7 +130,7 @@ bool absence_spare(const struct scheduler *s, struct sched_task *t)
     return true;
 }
 
-static bool has_agent_on(const struct scheduler *s, const char *hostname)
+bool absence_has_agent_on(const struct scheduler *s, const char *hostname)
 {
     mu_omap_foreach (e, &s->hosts.all) {
         const struct known_host *h = e->value;
@@ -151,7 +151,7 @@ uint64_t absence_unknown_end_ms(const struct scheduler *s, const struct sched_ta
      * such a host, so the user ends the wait by dropping `neverTwice` or the app. The
      * master repeats its answer, and each repetition leads here. */
     bool must_wait = t->app->def != NULL && t->app->is_never_twice && t->home == NULL &&
-                     !has_agent_on(s, t->host->name);
+                     !absence_has_agent_on(s, t->host->name);
     return must_wait ? MU_NEVER_MS
                      : later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
 }

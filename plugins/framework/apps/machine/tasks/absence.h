@@ -36,6 +36,8 @@ bool absence_spare(const struct scheduler *s, struct sched_task *t);
 /* When does the scheduler give t up, because the master knows neither it nor its agent?
  * Monotonic, or MU_NEVER_MS. */
 uint64_t absence_unknown_end_ms(const struct scheduler *s, const struct sched_task *t);
+/* Whether a connected agent has this hostname. */
+bool absence_has_agent_on(const struct scheduler *s, const char *hostname);
 
 static inline bool absence_is_silent(uint32_t absence)
 {
