@@ -15,6 +15,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
 #include "cli/connection/views.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/logs/failure.h"
@@ -555,7 +556,12 @@ static void explain_undone(const struct follow *f)
             continue;
         }
         if (cli_uses_compose_terms(f->s)) {
-            cli_hint(f->s, "%s is rolled back.", cli_service_name(f->s, id));
+            const json_t *definition = json_object_get(version, "definition");
+            bool is_stopped = cli_integer(definition, "instances") == 0 &&
+                              cli_is_service(definition) &&
+                              !cli_is_volume_owner(definition);
+            cli_hint(f->s, "%s is rolled back%s.", cli_service_name(f->s, id),
+                     is_stopped ? ", and stays stopped" : "");
         } else {
             cli_hint(f->s, "%s is back at version %d.", id,
                      (int)cli_integer(version, "restores"));

@@ -11,6 +11,7 @@
 #include "cli/compose/anonymous.h"
 #include "cli/compose/choice.h"
 #include "cli/compose/digests.h"
+#include "cli/compose/stores.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -266,12 +267,13 @@ static bool adopt_local_image(struct cmp_choice *c,
 
 /* Without a digest, no definition changes when `docker build` or `docker load` moves the
  * tag. But a container cannot have an image that is younger than itself. */
-static void note_if_outdated(struct cmp_apps *all,
+static void note_if_outdated(const struct cli_session *s,
+                             struct cmp_apps *all,
                              const struct cmp_app *a,
                              const struct image_search *q)
 {
     int64_t created_ms, started_ms;
-    if (strchr(q->image, '@') != NULL ||
+    if (strchr(q->image, '@') != NULL || cmp_replicas(a) == 0 ||
         mu_time_parse(cli_text(q->facts, "created"), &created_ms, NULL) < 0 ||
         created_ms / 1000 > time(NULL)) {
         return;
@@ -283,6 +285,12 @@ static void note_if_outdated(struct cmp_apps *all,
             started_ms < created_ms) {
             cmp_json_set(all->out->outdated, a->id, json_string(q->image));
         }
+    }
+    if (s->mode == CLI_MODE_COMPARE &&
+        json_object_get(all->out->outdated, a->id) != NULL) {
+        cmp_note(all,
+                 json_sprintf("'up' restarts %s, because a host has a newer image '%s'.",
+                              a->service->key, q->image));
     }
 }
 
@@ -298,7 +306,7 @@ static void take_search_result(struct cmp_choice *c,
         return;
     }
     cmp_digests_adopt(all, a, q->facts);
-    note_if_outdated(all, a, q);
+    note_if_outdated(c->s, all, a, q);
     if (!all->is_private) {
         a->volume_facts = q->facts;
     } else if (q->facts != NULL) {

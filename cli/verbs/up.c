@@ -74,7 +74,7 @@ restart_unchanged(struct verb *v, struct cli_applied *applied, const json_t *run
             mu_strings_add(&due, id);
         } else if (json_object_get(applied->outdated, id) != NULL &&
                    !verb_has(v, VERB_NO_RECREATE)) {
-            cli_hint(v->s, "%s restarts, because its host has a newer image '%s'.",
+            cli_hint(v->s, "%s restarts, because a host has a newer image '%s'.",
                      verb_service_name(v, id), cli_text(applied->outdated, id));
             mu_strings_add(&due, id);
         }

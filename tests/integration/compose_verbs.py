@@ -235,10 +235,16 @@ def a_failed_up_after_down_starts_the_last_good_version():
     with Project("revived", web=service(scale=2), worker=service("echo good"), spare=service(scale=0)) as p:
         p("up", "--wait")
         p("down")
-        p.change(worker=service("exit 1", **watched), spare=service(scale=1))
-        check("runs release 1 again" in p("up", "--wait", status=1).stderr, "the release is rolled back")
+        p.change(web=service(scale=3), worker=service("exit 1", **watched), spare=service(scale=1))
+        said = p("up", "--wait", status=1).stderr
+        check("runs release 1 again" in said and "spare is rolled back, and stays stopped" in said, "the release is rolled back", said)
         wait(lambda: [len(p.ids(name)) for name in ("web", "worker", "spare")] == [2, 1, 0], "the services of release 1 run", 20)
         check("exit 1" not in p("exec", "worker", "cat", "/proc/1/cmdline", who="operator").stdout, "the worker has its good version")
+        p.change(web=service(scale=0), worker=service("echo good"))
+        p("up", "--wait")
+        p.change(web=service(scale=2), worker=service("exit 1", **watched), spare=service(scale=0))
+        p("up", "--wait", status=1)
+        wait(lambda: [len(p.ids(name)) for name in ("web", "worker", "spare")] == [0, 1, 1], "a successor does not run beside its predecessor", 20)
 
 
 def up_deploys_an_image_that_was_rebuilt_on_the_host():
@@ -254,6 +260,7 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         p("up", "--wait", "--no-recreate")
         p("up", "--wait", "other")
         check(p.ids("web") == before, "the options that spare a service hold")
+        check("restarts web" in p("up", "--dry-run").stderr, "a dry run announces the restart")
         said = p("up", "--wait")
         check("newer image" in said.stderr and "Nothing to change" not in said.stdout + said.stderr, "the command says why it restarts", said)
         check(p("exec", "web", "cat", "/version", "/data/schema", who="operator").stdout == "second\nsecond\n", "the new image runs, after its migration")

@@ -37,6 +37,7 @@
 #include "machine/releases/stalls.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
+#include "machine/tasks/absence.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"

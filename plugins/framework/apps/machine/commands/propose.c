@@ -346,9 +346,11 @@ static void undo(struct scheduler *s, struct proposal *p, const struct deploymen
         }
         const struct mu_app *back =
             protects ? release_protected_version(d, c) : mu_app_ref(old);
-        if (p->command->is_automatic && release_keeps_started(c)) {
+        uint32_t count =
+            p->command->is_automatic ? release_count_before_stop(s, d, c) : 0;
+        if (count > 0) {
             struct mu_app *started = mu_app_clone(back);
-            started->instances = c->to->instances;
+            started->instances = count;
             mu_app_unref(back);
             back = started;
         }

@@ -57,13 +57,39 @@ static bool is_route_of_old_version(const void *arg, const struct mu_exposed *ro
     return false;
 }
 
-bool release_keeps_started(const struct scheduler_change *c)
+/* Then a service that d starts may be the successor of the stopped one. */
+static bool stops_a_running_app(const struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        const struct mu_app *old = release_old_version(c);
+        if (old != NULL && old->instances > 0 &&
+            (c->to == NULL || c->to->instances == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t release_count_before_stop(const struct scheduler *s,
+                                   const struct deployment *d,
+                                   const struct scheduler_change *c)
 {
     const struct mu_app *old = release_old_version(c);
-    /* A version that was deployed without instances has never run. */
-    return c->to != NULL && c->to->instances > 0 && old->instances == 0 &&
-           old->last_config_ms < old->version_ms && plug_is_compose_service(old) &&
-           !plug_only_owns_volumes(old);
+    if (c->to == NULL || c->to->instances == 0 || old->instances > 0 ||
+        !plug_is_compose_service(old) || plug_only_owns_volumes(old) ||
+        stops_a_running_app(d)) {
+        return 0;
+    }
+    const struct sched_app *a = app_get(s, c->app_id);
+    for (size_t i = a->versions.count; i-- > 0;) {
+        const struct mu_app *v = a->versions.v[i];
+        if (v->version_ms < old->version_ms &&
+            (v->instances > 0 || !app_same_task(v, old))) {
+            return app_same_task(v, old) ? v->instances : 0;
+        }
+    }
+    return 0;
 }
 
 const struct mu_app *release_protected_version(const struct deployment *d,
