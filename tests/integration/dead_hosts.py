@@ -133,9 +133,9 @@ def the_advice_for_a_reinstalled_host_spares_its_new_agent():
         shutil.rmtree(c.dir / "host-03")
         host.start()
         wait(lambda: node(c).get("status") == "active" and node(c)["id"] != task["slaveId"], "the host has a new agent")
-        problems = wait(lambda: [p for p in c.get("/muster/status")["problems"] if "its volumes on host-03 are lost" in p], "the status names the loss", 30)
+        problems = wait(lambda: [p for p in c.get("/muster/status")["problems"] if "its volumes on host-03 are lost" in p], "the status names the loss", 150)
         check("node remove" not in str(problems), "it does not advise a removal", problems)
-        advice = wait(lambda: re.search(r"'muster (volume delete \S+)' starts it with empty volumes", user.out("app", "why", "db")), "why names the way on", 150)
+        advice = wait(lambda: re.search(r"'muster (volume delete \S+)' starts it with empty volumes", user.out("app", "why", "db")), "why names the way on")
         user.run(*advice[1].split())
         wait(lambda: starts(c) == 1, "the database starts on the new agent")
 

@@ -94,11 +94,12 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
     plug_retention_of(o->env->core, plug_get_text(home, HOME.agent), host, &kept);
     json_auto_t *agents = kept.is_known ? NULL : bk_agents(o->env, NULL);
     if (bk_find(agents, AGENT.host, host) != NULL) {
-        return mu_fail(err, MU_E_CONFLICT,
-                       "%s has a new agent, and the instance may still run under the old "
-                       "one. Repeat the command in 75 seconds. If 'muster node list' shows "
-                       "the old agent too, remove it first",
-                       host);
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "%s has a new agent, and the instance may still run under the old "
+            "one. Repeat the command in 90 seconds. If 'muster node list' shows "
+            "the old agent too, remove it first",
+            host);
     }
     if (!kept.is_known) {
         return mu_fail(err, MU_E_CONFLICT,
