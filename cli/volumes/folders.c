@@ -574,13 +574,11 @@ static int make_frame(struct folder_sync *y)
                                            : cli_end_flush(&y->remote);
 }
 
-/* A directory is nothing that a service has read. The rights that version 0.3.0 has not
- * recorded arrive with an upgrade, which must restart nothing. */
-static bool is_worth_restart(const struct folder_sync *y, const struct vf_entry *move)
+/* A directory is nothing that a service has read. Corrected modes arrive with an upgrade,
+ * which must restart nothing. */
+static bool is_worth_restart(const struct vf_entry *move)
 {
-    const struct vf_entry *sent = cli_entries_find(&y->sent, move->path);
-    return move->kind != VF_DIRECTORY &&
-           (!is_hash(move->was, move->hash) || recorded_rights(sent, NULL) != NULL);
+    return move->kind != VF_DIRECTORY && !is_hash(move->was, move->hash);
 }
 
 static void note_repaired(const struct folder_sync *y)
@@ -595,7 +593,7 @@ static void note_repaired(const struct folder_sync *y)
             bool is_mounted =
                 strcmp(below, ".") == 0 || (strncmp(path, below, len) == 0 &&
                                             (path[len] == '\0' || path[len] == '/'));
-            if (is_mounted && is_worth_restart(y, &y->moves.v[i])) {
+            if (is_mounted && is_worth_restart(&y->moves.v[i])) {
                 (void)json_object_set_new(y->repaired, label, json_true());
                 break;
             }

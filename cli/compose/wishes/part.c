@@ -1,5 +1,6 @@
 /* See part.h. */
 #include "cli/compose/wishes/part.h"
+#include "cli/compose/extension/schedule.h"
 
 #include <string.h>
 
@@ -170,7 +171,10 @@ is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_rele
     json_array_foreach (json_object_get(folder, "services"), i, id) {
         const struct cmp_app *a = part_with_id(all, json_string_value(id));
         if (a != NULL && a->is_left_out) {
-            affects_others |= all->one_off != NULL && has_other_files(all, a, folder);
+            /* A job without a schedule reads no files until somebody runs it. */
+            bool may_read = !a->is_job || cmp_is_scheduled(a);
+            affects_others |=
+                may_read && all->one_off != NULL && has_other_files(all, a, folder);
         } else if (a != NULL) {
             has_job |= a->is_job;
             has_service |= !a->is_job;

@@ -34,6 +34,8 @@ struct bk_step {
     json_t *users;   /* the tasks that may be frozen */
     bool is_exact;   /* no task may start with the volumes */
     bool is_thawing; /* the run must not be stopped */
+    bool has_starting_user;
+    uint64_t patient_until_ms; /* for such a task; 0: none was seen */
     int64_t adopted_ms;
     struct mu_error keep_err; /* of the worker thread */
 };
@@ -144,6 +146,21 @@ static bool uses_volumes(const struct bk_step *s, const struct mu_task_info *tas
     return uses;
 }
 
+/* A cron job may be due in the same minute as the backup. */
+static void await_start(struct bk_step *s, const char *task)
+{
+    enum { PATIENCE_MS = 30000 };
+    uint64_t now_ms = s->env->host->now_ms(s->env->host);
+    if (s->patient_until_ms == 0) {
+        s->patient_until_ms = now_ms + PATIENCE_MS;
+    }
+    s->has_starting_user = true;
+    if (now_ms > s->patient_until_ms) {
+        STEP_FAIL(s, "the task '%s' is starting, so it cannot be frozen. Try again",
+                  task);
+    }
+}
+
 static void add_user(void *arg, const void *data)
 {
     struct bk_step *s = arg;
@@ -162,8 +179,7 @@ static void add_user(void *arg, const void *data)
                       VOLUME_USER.containerizer.key, t->containerizer,
                       VOLUME_USER.pid.key, (json_int_t)t->pid));
     } else if (!has_ended) {
-        STEP_FAIL(s, "the task '%s' is starting, so it cannot be frozen. Try again",
-                  t->info->id.s);
+        await_start(s, t->info->id.s);
     }
 }
 
@@ -202,11 +218,12 @@ static void end_exact_copy(struct bk_step *s)
 static void copy_exactly(struct bk_step *s)
 {
     s->users = json_array();
+    s->has_starting_user = false;
     if (s->env->core->query(s->env->core, MU_Q_LOCAL_TASKS, NULL, add_user, s) < 0) {
         STEP_FAIL(s, "the agent does not know its tasks yet. Try again");
     }
     /* A task may borrow from two apps. The first thaw would spoil the other copy. */
-    bool must_wait = false;
+    bool must_wait = s->has_starting_user;
     for (size_t i = 0; i < json_array_size(s->users); i++) {
         must_wait |= plug_number(s->agent->frozen,
                                  plug_get_text(json_array_get(s->users, i),
