@@ -121,6 +121,8 @@ static void learn_ports(struct scheduler *s, struct sched_app *a)
     }
     MU_VEC_RELEASE(&a->listeners.known);
     a->listeners.known = common;
+    emit_log(s, MU_INFO, "the open ports of a service have changed: app=%s count=%zu",
+             a->id, common.count);
     /* The record of each task has a copy of the list. */
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
