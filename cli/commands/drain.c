@@ -558,10 +558,10 @@ int cli_node_remove(struct cli_session *s)
         cli_hint(s,
                  "If it has just lost its power or network, the leader still waits for a "
                  "response to its pings for a few seconds. Repeat the command then.");
-        cli_hint(
-            s,
-            "If it runs, move its tasks and data away and remove it: muster node drain %s --gone --move-volumes",
-            s->args.words.v[0]);
+        cli_hint(s,
+                 "If it runs, move its tasks and data away and remove it: muster node "
+                 "drain %s --gone --move-volumes",
+                 s->args.words.v[0]);
         cli_hint(s, "If it was reinstalled, its old agent is removed already.");
         status = CLI_FAILED;
     } else {

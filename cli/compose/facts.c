@@ -2,7 +2,6 @@
 #include "cli/compose/facts.h"
 
 #include <string.h>
-#include <time.h>
 
 #include <muster/time.h>
 
@@ -275,7 +274,7 @@ static void note_if_outdated(const struct cli_session *s,
     int64_t created_ms, started_ms;
     if (strchr(q->image, '@') != NULL || cmp_replicas(a) == 0 ||
         mu_time_parse(cli_text(q->facts, "created"), &created_ms, NULL) < 0 ||
-        created_ms / 1000 > time(NULL)) {
+        created_ms > rt_clock_wall_ms()) {
         return;
     }
     size_t i;

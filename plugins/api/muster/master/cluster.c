@@ -650,7 +650,7 @@ static void note_stranded(void *arg, const void *row)
     s->found = (struct mst_stranded){.host = keep(s->c, h->host),
                                      .owner = keep(s->c, h->app_id),
                                      .number = h->number,
-                                     .absence = is_gone ? MST_REMOVED
+                                     .absence = is_gone        ? MST_REMOVED
                                                 : lost != NULL ? lost->absence
                                                                : MST_SILENT};
 }
