@@ -324,7 +324,7 @@ def a_retired_owner_is_verified_only_like_its_own_group():
         c.accepted("POST", "/v2/apps", lender)
         c.wait_quiet()
         c.run("volume", "backup", "shop/volumes")
-        c.accepted("PUT", "/v2/apps/shop/volumes", {"instances": 0, "labels": {"MUSTER_COMPOSE_HOLDER": "true"}})
+        c.accepted("PUT", "/v2/apps/shop/volumes", {"instances": 0, "compose": {"service": "volumes", "onlyVolumes": True}})
         c.wait_quiet()
         for name, code in ("other/db", 1), ("db", 0):
             c.accepted("POST", "/v2/apps", {**service(name, [], "data"), "instances": 0})
