@@ -134,6 +134,8 @@ class Host(Space):
         self.block, self.address, self.public, self.problem = f"10.56.{number}.0", f"10.56.{number}.1", f"192.0.2.1{number}", ""
         outside.ip(f"link add {self.name} master lan up type veth peer name eth0 netns {self.path}")
         self.ip(f"addr add {self.public}/24 dev eth0", "link set eth0 up", f"route add default via {OUTSIDE}")
+        # At a namespace's first rule, Linux splits its routing tables. A connection to loopback can get EINVAL in that moment.
+        self.ip("rule add priority 1 nop", "rule delete priority 1")
         for name, value in ("ip_forward", "0"), ("conf/all/rp_filter", str(number % 3)), ("icmp_ratemask", "0"):
             self.setting(name, value)
         self.serve(SERVER, 61080, "proxy")
