@@ -321,8 +321,8 @@ def the_origin_covers_secrets_jobs_and_plain_apps():
     a = Checkout("keys", {"compose.yaml": {"services": {"web": web, "report": job}, "secrets": {"key": {"environment": "KEY"}}},
                           ".env": "KEY=${VAULT:-dev}\n", "prod.env": "KEY=prod\n", "app.json": {"id": "/keys/plain", "cmd": "true", "instances": 0}})
     a("compose up -d", VAULT="plum")
-    a("compose up -d", 1, "web, report: the variable VAULT")
-    a("compose run --rm report", 1, "report: the variable VAULT")
+    a("compose up -d", 1, "\n  web, report: the variable VAULT")
+    a("compose run --rm report", 1, "\n  report: the variable VAULT")
     a("compose --env-file prod.env up -d")
     a("compose up -d", 1, "prod.env is left out")
     a("compose run --rm --force report")
