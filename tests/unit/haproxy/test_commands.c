@@ -231,6 +231,39 @@ static void requests_hang_if_a_prompt_instance_falls_silent(void **state)
     }
 }
 
+/* A database that moves makes all requests of that moment slow. Lasting slow answers are
+ * different: they are long polls. */
+static void a_short_stall_does_not_excuse_a_later_hang(void **state)
+{
+    static const struct {
+        int slow_looks;
+        const char *said;
+    } rows[] = {{1, "8/8 "}, {2, "8/8 "}, {3, ""}};
+    struct bench *b = *state;
+    move(b, "two", "10.0.0.2", 0, SVC_UP);
+    b->m.counted = on_requests;
+    b->m.counted_arg = &b->said;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        hap_requests_reset(&b->m);
+        int answers = 20;
+        show_server(b, 2, 0, answers, 0);
+        for (int look = 1; look <= rows[i].slow_looks; look++) {
+            mu_auto_free char *notes = plug_format(
+                "# table:\n0x2: key=b1/10.0.0.2:80/slow use=0 gpc0=%d\n", 5 * look);
+            hap_requests_take(&b->m, notes);
+            answers += 5;
+            b->m.now_ms += 5000;
+            show_server(b, 2, 0, answers, 0);
+        }
+        mu_buf_clear(&b->said);
+        for (int open = 4; open <= 12; open += 4) {
+            b->m.now_ms += 5000;
+            show_server(b, 2, open, answers, 0);
+        }
+        assert_string_equal(mu_buf_str(&b->said), rows[i].said);
+    }
+}
+
 static void a_failure_counts_once_however_often_eresp_rises(void **state)
 {
     static const struct {
@@ -473,6 +506,7 @@ int main(void)
         BENCH(a_503_is_told_from_other_failures),
         BENCH(requests_hang_if_a_prompt_instance_falls_silent),
         cmocka_unit_test(a_worker_of_haproxy_3_1_counts_only_when_it_answers),
+        BENCH(a_short_stall_does_not_excuse_a_later_hang),
         BENCH(a_failure_counts_once_however_often_eresp_rises),
         BENCH(a_wrong_or_missing_answer_is_an_error),
         BENCH(a_backend_serves_only_one_service_ever),

@@ -142,10 +142,11 @@ static void report_count(const struct hap_model *m, struct svc_line line)
     }
 }
 
+/* A short stall makes many answers slow at once, so one look takes at most half. */
 static void note_habit(struct hap_server_tally *t, uint64_t prompt, uint64_t slow)
 {
     uint64_t habit = t->habit + prompt;
-    (void)draw(&habit, slow * HABIT_LOSS);
+    (void)draw(&habit, smaller(slow * HABIT_LOSS, habit - t->habit / 2));
     t->habit = (uint32_t)smaller(habit, HABIT_MAX);
 }
 
