@@ -10,7 +10,7 @@ import sys
 import cluster
 import fake_systemd
 from cluster import check, wait
-from managed_joins import invite, refused, states, work_of
+from managed_joins import invite, refused, states, wait_for_seat, work_of
 
 NAP = {"id": "/nap", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 16, "everyHost": True, "networks": [{"mode": "container", "name": "muster"}]}
 DB = {"id": "/db", "cmd": "echo $LIBPROCESS_IP >data/ip; hostname >>data/hosts; exec python3 -m http.server -d data $PORT0",
@@ -181,6 +181,7 @@ def three_masters(network, h1, h2):
     join = invite(h1, "master", "host3")
     if isinstance(network, Nat):
         refused(h3, join, f"--address={h3.ip}")
+    wait_for_seat(h2, "spare")
     refused(h2, f"{join} --replace=host2 --address=10.78.0.77", "sees this host")
     text = h3.run(f"{join} --address={h3.ip}")
     check("3 voting masters, and 1 may fail" in text, "the masters reach each other", text)

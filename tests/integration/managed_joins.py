@@ -21,10 +21,16 @@ def files_of(host):
 
 def refused(host, command, *reasons, code=1):
     """The command gives all reasons at once, and changes nothing."""
-    before = files_of(host), host.enabled()
+    files, enabled = files_of(host), host.enabled()
     text = host.run(command, code=code)
     check(all(reason in text for reason in reasons), f"'{command}' is refused with {reasons}", text)
-    check((files_of(host), host.enabled()) == before, f"'{command}' has changed nothing")
+    changed = {path for path, _ in files.items() ^ files_of(host).items()}
+    check(not changed and host.enabled() == enabled, f"'{command}' has changed nothing", changed, enabled)
+
+
+def wait_for_seat(host, seat):
+    """A master copies the leader's roster in the background, which changes its files."""
+    wait(lambda: f"seat={seat}\n" in (host.secure / "masters/settings").read_text(), f"{host.name} knows that its seat is {seat}")
 
 
 def interrupt(host, command, files=(), calls=()):
@@ -232,6 +238,7 @@ def main():
         check(not any("gateway_header_limit" in (host.config / "agent.conf").read_text() for host in (h1, h2, h3)), "a cluster from before init keeps its limit, also on later hosts")
         wait(lambda: len(keys) == 2 and h3.run("muster secret key export -").split() == keys, "the new master has the former key of the secrets too")
 
+        wait_for_seat(h2, "voting")
         a_master_gets_an_address_for_clients(h2, h1, site.add("newcomer", 8))
 
         site.destroy(h3)
