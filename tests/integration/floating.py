@@ -291,10 +291,15 @@ def two_gateways_that_lose_each_other_do_not_fight():
         s.muster("address", "add", V4, "--timeout=60s")
         s.wait_standbys(2)
         holder = s.holder(V4)
-        rival = next(g for g in s.gateways if g is not holder)
+        rival, third = (g for g in s.gateways if g is not holder)
         for own, other in (holder, rival), (rival, holder):
             own.host.run("nft", f"table ip cut {{ chain input {{ type filter hook input priority -10; ip saddr {other.host.ip} drop; }}; }}")
-        s.wait_problem("does not reach the active gateway")
+
+        # If the holder yields, the third gateway can win the election. Both others reach it, so no problem is left.
+        def is_decided():
+            has_yielded = any("does not reach the active gateway" in problem for problem in s.status().get("problems", []))
+            return has_yielded or [g for g in s.gateways if g.holds(V4)] == [third]
+        wait(is_decided, "one of the two gateways yields", every=0.2)
         check(status_at(V4) == 200 and s.holder(V4), "one gateway serves the address")
         for g in holder, rival:
             g.host.run("nft", "delete table ip cut")
