@@ -247,6 +247,18 @@ def a_failed_up_after_down_starts_the_last_good_version():
         wait(lambda: [len(p.ids(name)) for name in ("web", "worker", "spare")] == [0, 1, 1], "a successor does not run beside its predecessor", 20)
 
 
+def a_failed_fix_leaves_a_stopped_service_stopped():
+    watched = {"x-muster": {"release": {"watchSeconds": 60}}}
+    with Project("revived", web=service(), worker=service("echo faulty")) as p:
+        p("up", "--wait")
+        p("stop", "worker")
+        p("down")
+        p.change(worker=service("exit 1", **watched))
+        said = p("up", "--wait", status=1).stderr
+        check("worker is rolled back, and stays stopped" in said, "the command names the stopped service", said)
+        wait(lambda: [len(p.ids(name)) for name in ("web", "worker")] == [1, 0], "only the service that `down` has stopped runs again", 20)
+
+
 def up_deploys_an_image_that_was_rebuilt_on_the_host():
     migrate = {"image": "rebuilt", "command": "cp /version /data/schema", "volumes": ["data:/data"]}
     web = service(image="rebuilt", volumes=["data:/data"], depends_on={"migrate": {"condition": "service_completed_successfully"}})
@@ -595,7 +607,8 @@ def main():
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,
                                           a_renamed_service_has_its_backups_under_its_new_name, a_failed_up_after_down_starts_the_last_good_version,
-                                          up_deploys_an_image_that_was_rebuilt_on_the_host, up_after_down_names_the_volume_that_hides_a_new_image))
+                                          up_deploys_an_image_that_was_rebuilt_on_the_host, up_after_down_names_the_volume_that_hides_a_new_image,
+                                          a_failed_fix_leaves_a_stopped_service_stopped))
         except SystemExit as end:
             return end.code
 

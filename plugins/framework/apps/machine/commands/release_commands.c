@@ -71,6 +71,34 @@ static bool stops_a_running_app(const struct deployment *d)
     return false;
 }
 
+static uint32_t count_at(const struct sched_app *a, int64_t time_ms)
+{
+    for (size_t i = a->versions.count; i-- > 0;) {
+        const struct mu_app *v = a->versions.v[i];
+        if (v->version_ms <= time_ms) {
+            return v->holds_only ? 0 : v->instances;
+        }
+    }
+    return 0;
+}
+
+/* `stop` is the version that has stopped a service. If other services kept running, the
+ * user had a reason to stop just this one. */
+static bool is_stop_of_project(const struct scheduler *s, const struct mu_app *stop)
+{
+    mu_auto_free char *prefix = mu_xasprintf("%.*s/", plug_project_len(stop), stop->id);
+    for (struct mu_omap_entry *e = mu_omap_lower_bound(&s->apps, prefix);
+         e != NULL && strncmp(e->key, prefix, strlen(prefix)) == 0; e = e->next) {
+        const struct sched_app *a = e->value;
+        if (a->def != NULL && plug_is_compose_service(a->def) &&
+            strchr(a->id + strlen(prefix), '/') == NULL &&
+            count_at(a, stop->version_ms) > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 uint32_t release_count_before_stop(const struct scheduler *s,
                                    const struct deployment *d,
                                    const struct scheduler_change *c)
@@ -86,7 +114,10 @@ uint32_t release_count_before_stop(const struct scheduler *s,
         const struct mu_app *v = a->versions.v[i];
         if (v->version_ms < old->version_ms &&
             (v->instances > 0 || !app_same_task(v, old))) {
-            return app_same_task(v, old) ? v->instances : 0;
+            const struct mu_app *stop =
+                i + 1 < a->versions.count ? a->versions.v[i + 1] : old;
+            return app_same_task(v, old) && is_stop_of_project(s, stop) ? v->instances
+                                                                        : 0;
         }
     }
     return 0;

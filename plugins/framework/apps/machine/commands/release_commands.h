@@ -20,9 +20,9 @@ bool release_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
 void release_prepare(const struct scheduler *s, struct proposal *p);
 /* Would an automatic rollback give this app another definition? It deletes no app. */
 bool release_restores(const struct deployment *d, const struct scheduler_change *c);
-/* If c, which has an old version, starts a Compose service that was only stopped: the
- * instances that it had before. Otherwise 0. An automatic rollback gives it that many,
- * because the user wants the service to run. */
+/* If c, which has an old version, starts a Compose service that was stopped with its
+ * whole project: the instances that it had before. Otherwise 0. An automatic rollback
+ * gives it that many, because the user wants the project to run. */
 uint32_t release_count_before_stop(const struct scheduler *s,
                                    const struct deployment *d,
                                    const struct scheduler_change *c);
