@@ -610,7 +610,8 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
     }
     /* An ignored text that the file names, such as .env, is configuration. A service must
      * not start with an empty one. An older version may have left it out. */
-    if (path->is_text && has_withheld(path) && !is_wished &&
+    bool may_be_text = path->is_text || (path->is_file && path->wished == PATH_BOTH);
+    if (may_be_text && has_withheld(path) && !is_wished &&
         !looks_like_data(p, path->local) && (!path->has_volume || was_sent(p, path))) {
         cmp_json_set(p->sends, path->key, json_true());
         scan_path(p, path, true);
