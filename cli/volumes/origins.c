@@ -104,9 +104,10 @@ match_by_volume(struct cli_sources sources, const char *to, json_t *pairs, json_
     void *next;
     json_object_foreach_safe (pairs, next, app, value) {
         const char *namesake = json_string_value(value);
+        const json_t *present = cli_find(selection.apps, "id", namesake);
         bool is_covered = cli_find(orders, "of", app) != NULL &&
-                          (cli_find(selection.apps, "id", namesake) != NULL ||
-                           cli_sources_can_place(&sources, app));
+                          (present != NULL ? !cli_sources_is_dumped(present)
+                                           : cli_sources_can_place(&sources, app));
         if (is_covered || cli_find(orders, "app", namesake) != NULL) {
             (void)json_object_del(pairs, app);
         }

@@ -95,6 +95,11 @@ static bool choose_sources(const struct cli_sources *sources,
     return has_other;
 }
 
+bool cli_sources_is_dumped(const json_t *app)
+{
+    return cli_is(json_object_get(app, "backup"), "method", "command");
+}
+
 bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t *out)
 {
     const char *owner = cli_text(order, "app"), *name = strrchr(owner, '/');
@@ -104,7 +109,7 @@ bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t 
         return false;
     }
     /* The restore of a dump must leave the database's own files as they are. */
-    if (cli_is(json_object_get(app, "backup"), "method", "command")) {
+    if (cli_sources_is_dumped(app)) {
         return false;
     }
     mu_auto_free char *project = sources->project != NULL

@@ -15,6 +15,8 @@ struct cli_sources {
     const char *project; /* whose backups count. NULL: that of the restored app */
 };
 
+/* Such an app gets no orders from cli_sources_split(). */
+bool cli_sources_is_dumped(const json_t *app);
 /* `order` restores the latest backup into its `app`. Append a copy to `out` for each app
  * that is known to have the newest backup of one of its volumes. These orders must run
  * one after the other. Returns whether one of those apps has another name. */

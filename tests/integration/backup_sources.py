@@ -92,6 +92,32 @@ def a_cron_job_may_read_the_volume_of_a_dump():
     wiki.check("saved")
 
 
+def a_service_that_has_begun_to_dump_gets_its_volume():
+    shop, staging = Project("news"), Project("news-staging")
+    shop.up(app=APP)
+    shop.write("saved")
+    shop.compose("backup")
+    dump = {**BACKUP, "method": "command", "cmd": "cp /rows/f /rows/dump", "path": "/rows/dump"}
+    staging.up(app={**APP, "x-muster": {**APP["x-muster"], "backup": dump}}, worker=WORKER)
+    muster(HOST, "volume", "restore", shop.name, staging.name, "--backup=latest")
+    staging.check("saved")
+
+
+def two_backups_fill_one_app():
+    """The second of the two restores must not empty what the first has brought."""
+    shop, staging = Project("forum"), Project("forum-staging")
+    shop.up(app=APP, worker=WORKER)
+    shop.write("saved")
+    shop.compose("backup")
+    staging.up(app=APP)
+    staging.write("staging")
+    restore = "volume", "restore", shop.name, staging.name, "--backup=latest"
+    check("leave out --detach" in muster(HOST, *restore, "--detach", code=2), "restores that need the command are not left alone")
+    staging.check("staging")
+    muster(HOST, *restore, "--empty-rest")
+    staging.check("saved")
+
+
 def main():
     cluster.use_cheaper_programs()
     with HOST:
@@ -99,7 +125,8 @@ def main():
         add_target(HOST)
         try:
             cluster.main(a_volume_that_became_shared, *cluster.if_long(
-                a_volume_that_is_no_longer_shared, another_app_with_the_name_of_a_volume_is_no_source, a_cron_job_may_read_the_volume_of_a_dump))
+                a_volume_that_is_no_longer_shared, another_app_with_the_name_of_a_volume_is_no_source, a_cron_job_may_read_the_volume_of_a_dump,
+                a_service_that_has_begun_to_dump_gets_its_volume, two_backups_fill_one_app))
         except SystemExit as end:
             return end.code
 
