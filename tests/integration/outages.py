@@ -219,7 +219,7 @@ def a_given_pending_time_holds_and_a_new_leader_misses_the_gateway():
         search = "POST", "/muster/image-facts", {"app": "/shop/web", "image": "shop"}
         check(c.ask(*search)[0] == 202 or "still waiting" not in problems(c), "the search for an image waits for the agents too")
         wait(lambda: re.search(NO_GATEWAY, problems(c)), "the new leader names the site", every=0.3)
-        wait(lambda: c.ask(*search)[0] == 501, "the search goes on without the dead host")
+        wait(lambda: c.ask(*search)[0] == 404, "the search goes on without the dead host, and the other one lacks the image")
         end = time.monotonic() + 15  # more than the default of --alerts_outage
         wait(lambda: hook.texts() or time.monotonic() > end, "an alert would have come", every=0.5)
         check(not hook.texts(), "the outage waits for --alerts_pending", hook.texts())
