@@ -93,6 +93,8 @@ cli_sources = files(
     'compose/names/project_name.c',
     'compose/names/volume_keys.c',
     'compose/networks.c',
+    'compose/path_plan.c',
+    'compose/path_results.c',
     'compose/paths.c',
     'compose/places.c',
     'compose/ports.c',

@@ -3,7 +3,6 @@
 #include "cli/compose/paths.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +10,6 @@
 
 #include "apps/applying/folders.h"
 #include "base/alloc.h"
-#include "base/parse.h"
 #include "base/utf8.h"
 #include "cli/compose/blobs.h"
 #include "cli/compose/carried.h"
@@ -19,6 +17,7 @@
 #include "cli/compose/defaults/defaults.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/names/moved_paths.h"
+#include "cli/compose/path_results.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -26,63 +25,14 @@
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
-enum { UNASKED_MB_MAX = 1024, NAMED_IGNORED_MAX = 5 };
+enum { UNASKED_MB_MAX = 1024 };
 /* The limits of the search for untracked files that are meant for the cluster. */
 enum { UNTRACKED_BYTES_MAX = 16 * 1024 * 1024, UNTRACKED_READ_MAX = 64 };
-
-/* The kind in the label of a single text that a service may change. */
-#define BOTH_TEXT "both-text"
-/* Begins a label that counts the deploys which have written a path's files although its
- * files label stayed the same. */
-#define LABEL_REPAIRS "MUSTER_COMPOSE_REPAIRS_"
-
-enum path_kind { PATH_OPEN, PATH_FILES, PATH_BOTH, PATH_DATA };
-static const char *const path_kinds[] = {"", "files", "both", "data"};
-
-struct local_path {
-    const char *key; /* ".", "./data", "../data" or "~/data", from the project's folder */
-    const char *local; /* absolute */
-    const struct cmp_node *at;
-    MU_VEC(struct cmp_copy_place) mounts;
-    bool is_file, is_written, has_volume;
-    bool wants_copies;   /* the kind `copies` */
-    bool is_exact;       /* a folder; see copies.h */
-    bool keeps_owner;    /* a new volume gets the owner and mode of the empty directory */
-    bool is_text;        /* see BOTH_TEXT */
-    bool skips_hashes;   /* see may_stay_blob() */
-    bool is_stored_data; /* it counts as `both` only for the files that git tracks */
-    bool has_tracked;    /* such a path has tracked files other than placeholders */
-    const char *untracked; /* a file of such a path that the user may expect to be sent */
-    enum path_kind kind, wished;
-    json_t *order, *scan;    /* an element of "folders", and the answer of the world */
-    struct local_path *root; /* has the volume. NULL: the files are copies */
-    json_t *pack;            /* borrowed; the copies are a blob (blobs.h) */
-};
-
-/* What copies take of a service's definition. */
-struct copy_load {
-    size_t files, bytes; /* of all copies, with Base64 */
-    size_t folder_files, folder_bytes, other_entries;
-};
-
-struct path_plan {
-    struct cmp_apps *all;
-    struct cmp_run *r;
-    MU_VEC(struct local_path) paths;
-    struct cmp_moved_paths moved;
-    json_t *stored; /* key -> kind */
-    json_t *texts;  /* the keys whose stored kind is BOTH_TEXT */
-    /* key -> whether the files there that git ignores are sent. The first has only what
-     * `x-muster` says. */
-    json_t *wished_sends, *sends;
-    struct copy_load *loads; /* by the index of the app */
-    bool has_new_data;       /* a writable path is deployed for the first time */
-};
 
 static enum path_kind parse_path_kind(const char *text)
 {
     for (enum path_kind k = PATH_FILES; text != NULL && k <= PATH_DATA; k++) {
-        if (cmp_begins(text, path_kinds[k])) {
+        if (cmp_begins(text, cmp_path_kinds[k])) {
             return k;
         }
     }
@@ -110,33 +60,13 @@ static void read_stored_kinds(struct path_plan *p)
 
 /* ---- finding the paths ---- */
 
-/* The key is the same in every checkout, and from every current folder. */
-static const char *key_of(const struct path_plan *p, const struct cmp_node *entry)
-{
-    const char *source = cmp_text(entry, "source", "");
-    if (!cmp_is(entry, "type", "bind") || source[0] == '/' || source[0] == '\0') {
-        return NULL;
-    }
-    const char *path = cmp_absolute(p->r, cmp_path(p->r, entry->folder, source));
-    const char *home = cmp_absolute(p->r, "~");
-    if (source[0] == '~' && cmp_lies_in(path, home)) {
-        return mu_arena_printf(&p->r->arena, "~%s", path + strlen(home));
-    }
-    return cmp_path_key(p->r, cmp_absolute(p->r, p->all->folder), path);
-}
-
-static const char *volume_name(const struct path_plan *p, const char *key, bool is_file)
-{
-    return cmp_moved_paths_volume(&p->moved, p->r, key, is_file);
-}
-
 /* A path that takes over a volume keeps the kinds of the paths in it. */
 static void follow_moves(struct path_plan *p)
 {
     for (struct cmp_app *a = p->all->v; a < p->all->v + p->all->count; a++) {
         CMP_EACH(entry, cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes"))
         {
-            const char *key = cmp_is_full(p->r) ? NULL : key_of(p, entry);
+            const char *key = cmp_is_full(p->r) ? NULL : cmp_path_key_of(p, entry);
             if (key != NULL) {
                 cmp_put_text(p->r, entry, "path_key", key);
             }
@@ -159,34 +89,24 @@ static void follow_moves(struct path_plan *p)
     }
 }
 
-static struct local_path *find_path(const struct path_plan *p, const char *key)
-{
-    for (size_t i = 0; key != NULL && i < p->paths.count; i++) {
-        if (strcmp(p->paths.v[i].key, key) == 0) {
-            return &p->paths.v[i];
-        }
-    }
-    return NULL;
-}
-
 static struct local_path *
 add_path(struct path_plan *p, const char *key, const struct cmp_node *at)
 {
-    if (find_path(p, key) == NULL) {
+    if (cmp_path_find(p, key) == NULL) {
         MU_AUTO_BUF(real, CMP_TEXT_MAX);
         struct local_path path = {
             .key = key,
             .local = cmp_absolute(p->r, cmp_path(p->r, p->all->folder, key)),
             .at = at};
         unsigned mode = p->r->world->find(p->r->world->arg, path.local, &real);
-        path.is_file =
-            mode != 0 ? !S_ISDIR(mode)
-                      : cmp_store_keeper(p->all, volume_name(p, key, true), NULL) != NULL;
+        path.is_file = mode != 0 ? !S_ISDIR(mode)
+                                 : cmp_store_keeper(p->all, cmp_path_volume(p, key, true),
+                                                    NULL) != NULL;
         path.has_volume =
-            cmp_store_keeper(p->all, volume_name(p, key, path.is_file), NULL) != NULL;
+            cmp_store_keeper(p->all, cmp_path_volume(p, key, path.is_file), NULL) != NULL;
         MU_VEC_PUSH(&p->paths, path);
     }
-    return find_path(p, key);
+    return cmp_path_find(p, key);
 }
 
 static void
@@ -218,7 +138,7 @@ static void collect_paths(struct path_plan *p, struct cmp_app *a)
 {
     CMP_EACH(entry, cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes"))
     {
-        const char *key = cmp_is_full(p->r) ? NULL : key_of(p, entry);
+        const char *key = cmp_is_full(p->r) ? NULL : cmp_path_key_of(p, entry);
         if (key != NULL && p->paths.count >= PATHS_MAX) {
             cmp_error(p->r, NULL, "There are more than 1,000 relative paths.");
         } else if (key != NULL) {
@@ -231,7 +151,7 @@ static void collect_paths(struct path_plan *p, struct cmp_app *a)
                 wished != path->wished) {
                 cmp_error(p->r, cmp_wish(entry),
                           "Another mount makes '%s' '%s'. Give the path one kind.", key,
-                          path_kinds[path->wished]);
+                          cmp_path_kinds[path->wished]);
             }
             path->wished = wished != PATH_OPEN ? wished : path->wished;
             path->wants_copies |= wants_copies;
@@ -257,7 +177,8 @@ static void collect_earlier_paths(struct path_plan *p)
             if (!path->is_file &&
                 (cmp_lies_in(key, path->key) ||
                  (cmp_lies_in(path->key, key) && !path->has_volume &&
-                  cmp_store_keeper(p->all, volume_name(p, key, false), NULL) != NULL))) {
+                  cmp_store_keeper(p->all, cmp_path_volume(p, key, false), NULL) !=
+                      NULL))) {
                 (void)add_path(p, mu_arena_strdup(&p->r->arena, key), path->at);
             }
         }
@@ -291,17 +212,6 @@ static void choose_sends(struct path_plan *p)
     (void)json_object_update(p->sends, p->wished_sends);
 }
 
-/* The innermost rule at or above the path, or NULL. */
-static const json_t *rule_for(json_t *rules, const struct local_path *path)
-{
-    const char *key, *best = "";
-    const json_t *rule;
-    json_object_foreach (rules, key, rule) {
-        best = cmp_lies_in(path->key, key) && strlen(key) > strlen(best) ? key : best;
-    }
-    return json_object_get(rules, best);
-}
-
 static bool asks_to_send(const struct local_path *path)
 {
     bool asks = false;
@@ -311,42 +221,6 @@ static bool asks_to_send(const struct local_path *path)
         asks |= wish != NULL && (wish->count > 0 || strcmp(wish->text, "true") == 0);
     }
     return asks;
-}
-
-static bool has_withheld(const struct local_path *path)
-{
-    return json_array_size(json_object_get(path->scan, "withheld")) > 0;
-}
-
-static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
-{
-    const json_t *all = json_object_get(path->scan, "withheld");
-    const char *names = "", *target = cmp_text(path->at, "target", "");
-    for (size_t i = 0; i < json_array_size(all) && i <= NAMED_IGNORED_MAX; i++) {
-        names = i == NAMED_IGNORED_MAX
-                    ? mu_arena_printf(&p->r->arena, "%s and %zu more", names,
-                                      json_array_size(all) - i)
-                    : mu_arena_printf(&p->r->arena, "%s%s%s", names, i > 0 ? ", " : "",
-                                      json_string_value(json_array_get(all, i)));
-    }
-    if (path->is_file) {
-        cmp_warn(
-            p->r, path->at,
-            "'%s' is not sent%s, because git ignores it and a service may write to it. "
-            "To send it, write 'x-muster: {mounts: {%s: {sendIgnored: true}}}'.",
-            path->key, path->has_volume ? "" : " and starts empty", target);
-    } else if (json_is_true(json_object_get(path->order, "sendsIgnored"))) {
-        cmp_warn(p->r, path->at,
-                 "Sockets, pipes and the ignored files of writable mounts in '%s' are "
-                 "not sent: %s.",
-                 path->key, names);
-    } else {
-        cmp_warn(
-            p->r, path->at,
-            "The files in '%s' that git ignores are not sent: %s. To send them, write "
-            "'x-muster: {mounts: {%s: {sendIgnored: true}}}', or a list of their paths.",
-            path->key, names, target);
-    }
 }
 
 /* ---- their kinds ---- */
@@ -375,15 +249,10 @@ static bool stays_in_project(const struct path_plan *p, const struct local_path 
     return false;
 }
 
-static size_t file_count(const struct local_path *path)
-{
-    return json_array_size(json_object_get(path->scan, "files"));
-}
-
 /* Such a file has a volume of its own, because the folder around it lacks it. */
 static bool starts_empty(const struct path_plan *p, const struct local_path *path)
 {
-    return path->is_file && has_withheld(path) &&
+    return path->is_file && cmp_path_has_withheld(path) &&
            cli_integer(p->stored, path->key) < PATH_BOTH;
 }
 
@@ -395,7 +264,7 @@ static double most_bytes(const struct path_plan *p, const struct local_path *pat
         if (!cmp_lies_in(path->key, out->key)) {
             continue;
         }
-        const char *name = volume_name(p, out->key, out->is_file);
+        const char *name = cmp_path_volume(p, out->key, out->is_file);
         const json_t *stored =
             cmp_stored_volume(cmp_store_keeper(p->all, name, NULL), name);
         most = fmax(most,
@@ -535,19 +404,6 @@ static void review_text(struct path_plan *p, struct local_path *path)
     }
 }
 
-/* `start` and the path's checksum. */
-static const char *
-path_label(const struct path_plan *p, const char *start, const struct local_path *path)
-{
-    return mu_arena_printf(&p->r->arena, "%s%s", start,
-                           strrchr(volume_name(p, path->key, false), '-') + 1);
-}
-
-static bool names_files(const char *hash)
-{
-    return hash[strspn(hash, "0")] != '\0' && strcmp(hash, PLUG_NO_FILES_YET) != 0;
-}
-
 /* Whether the volume has got files for a stored service. */
 static bool was_sent(const struct path_plan *p, const struct local_path *path)
 {
@@ -555,7 +411,8 @@ static bool was_sent(const struct path_plan *p, const struct local_path *path)
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *labels =
             json_object_get(cmp_stored(p->all, path->mounts.v[i].a), "labels");
-        was |= names_files(cli_text(labels, path_label(p, PLUG_LABEL_FILES, path)));
+        was |= cmp_path_names_files(
+            cli_text(labels, cmp_path_label(p, PLUG_LABEL_FILES, path)));
     }
     return was;
 }
@@ -583,12 +440,12 @@ static void report_scan_error(struct path_plan *p, const struct local_path *path
 static void scan_for_kind(struct path_plan *p, struct local_path *path)
 {
     MU_AUTO_BUF(real, CMP_TEXT_MAX);
-    bool is_wished = rule_for(p->wished_sends, path) != NULL;
+    bool is_wished = cmp_path_rule(p->wished_sends, path) != NULL;
     /* A mount follows a link to a file. */
     if (path->is_file && p->r->world->find(p->r->world->arg, path->local, &real) != 0) {
         path->local = mu_arena_strdup(&p->r->arena, mu_buf_str(&real));
     }
-    scan_path(p, path, !json_is_false(rule_for(p->sends, path)));
+    scan_path(p, path, !json_is_false(cmp_path_rule(p->sends, path)));
     bool is_copy = path->kind == PATH_FILES && !path->has_volume && !path->is_file,
          is_plain = false;
     for (size_t i = 0; is_copy && i < path->mounts.count; i++) {
@@ -603,7 +460,7 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
         scan_path(p, path, false);
     }
     /* Such as ./dist, which a build has made. Version 0.3.0 has sent such a path. */
-    if (file_count(path) == 0 && has_withheld(path) && !is_wished &&
+    if (cmp_path_file_count(path) == 0 && cmp_path_has_withheld(path) && !is_wished &&
         (is_plain || (path->wished == PATH_BOTH && was_sent(p, path)) ||
          (path->kind == PATH_FILES && path->has_volume))) {
         scan_path(p, path, true);
@@ -611,7 +468,7 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
     /* An ignored text that the file names, such as .env, is configuration. A service must
      * not start with an empty one. An older version may have left it out. */
     bool may_be_text = path->is_text || (path->is_file && path->wished == PATH_BOTH);
-    if (may_be_text && has_withheld(path) && !is_wished &&
+    if (may_be_text && cmp_path_has_withheld(path) && !is_wished &&
         !looks_like_data(p, path->local) && (!path->has_volume || was_sent(p, path))) {
         cmp_json_set(p->sends, path->key, json_true());
         scan_path(p, path, true);
@@ -678,7 +535,7 @@ static struct cmp_blob pack_path(const struct local_path *path)
 static void warn_of_needless_volume(struct path_plan *p, const struct local_path *path)
 {
     const struct cmp_blob_source source = blob_source_of(path);
-    if (file_count(path) > 0 && cmp_blobs_obstacle(&source) == NULL) {
+    if (cmp_path_file_count(path) > 0 && cmp_blobs_obstacle(&source) == NULL) {
         cmp_warn(p->r, path->at,
                  "'%s' is read-only, but still in a volume, which ties its services to "
                  "one host. To free them, change a file in this mount and deploy again.",
@@ -693,9 +550,9 @@ static bool is_sent_unchanged(const struct path_plan *p, const struct local_path
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *labels =
             json_object_get(cmp_stored(p->all, path->mounts.v[i].a), "labels");
-        const char *hash = cli_text(labels, path_label(p, PLUG_LABEL_FILES, path));
+        const char *hash = cli_text(labels, cmp_path_label(p, PLUG_LABEL_FILES, path));
         if (hash[0] != '\0' &&
-            (file_count(path) == 0 || cli_is(path->scan, "hash", hash) ||
+            (cmp_path_file_count(path) == 0 || cli_is(path->scan, "hash", hash) ||
              cli_is(path->scan, "plainHash", hash))) {
             return true;
         }
@@ -766,26 +623,6 @@ static void complete_scan(struct path_plan *p, struct local_path *path)
     }
 }
 
-/* Such a file only keeps an empty directory in git. */
-static bool is_placeholder(const char *file)
-{
-    const char *slash = strrchr(file, '/'), *name = slash != NULL ? slash + 1 : file;
-    return strcmp(name, ".gitkeep") == 0 || strcmp(name, ".gitignore") == 0 ||
-           strcmp(name, ".keep") == 0;
-}
-
-static bool has_only_placeholders(const struct local_path *path)
-{
-    size_t i;
-    const json_t *file;
-    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-        if (!is_placeholder(json_string_value(file))) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Returns an untracked file that git does not ignore, or NULL if those files look like a
  * local database, uploads or logs. Settings and pages are small, and mostly text. With
  * `takes_any`, every file counts as text. */
@@ -809,7 +646,7 @@ find_untracked_text(struct path_plan *p, const struct local_path *path, bool tak
     }
     json_array_foreach (json_object_get(scan, "files"), i, file) {
         const char *name = json_string_value(file);
-        if (texts + others == UNTRACKED_READ_MAX || is_placeholder(name) ||
+        if (texts + others == UNTRACKED_READ_MAX || cmp_path_is_placeholder(name) ||
             json_object_get(tracked, name) != NULL) {
             continue;
         }
@@ -826,13 +663,13 @@ find_untracked_text(struct path_plan *p, const struct local_path *path, bool tak
 /* The path's files label in any stored service, or "". A hash of files has priority. */
 static const char *stored_files_label(struct path_plan *p, const struct local_path *path)
 {
-    const char *label = path_label(p, PLUG_LABEL_FILES, path), *found = "";
+    const char *label = cmp_path_label(p, PLUG_LABEL_FILES, path), *found = "";
     const json_t *const lists[] = {p->all->cluster->apps, p->all->cluster->jobs};
     for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
         const json_t *stored;
         json_array_foreach (lists[k], i, stored) {
             const char *hash = cli_text(json_object_get(stored, "labels"), label);
-            found = hash[0] != '\0' && !names_files(found) ? hash : found;
+            found = hash[0] != '\0' && !cmp_path_names_files(found) ? hash : found;
         }
     }
     return found;
@@ -842,7 +679,7 @@ static const char *stored_files_label(struct path_plan *p, const struct local_pa
 static bool has_volume_per_instance(struct path_plan *p, const struct local_path *path)
 {
     const json_t *keeper =
-        cmp_store_keeper(p->all, volume_name(p, path->key, false), NULL);
+        cmp_store_keeper(p->all, cmp_path_volume(p, path->key, false), NULL);
     bool has = false;
     for (size_t i = 0; i < path->mounts.count; i++) {
         const struct cmp_app *a = path->mounts.v[i].a;
@@ -862,25 +699,25 @@ static void review_data(struct path_plan *p, struct local_path *path)
     bool has_failed = json_object_get(path->scan, "error") != NULL;
     path->has_tracked = has_failed
                             ? json_is_true(json_object_get(path->scan, "hasTracked"))
-                            : !has_only_placeholders(path);
+                            : !cmp_path_has_only_placeholders(path);
     const char *hash = stored_files_label(p, path);
     if (path->scan != NULL && !has_failed) {
         /* As in an exported archive, where nothing tells the tracked files from data. */
-        bool lacks_git =
-            names_files(hash) && !json_is_true(json_object_get(path->scan, "hasTracked"));
+        bool lacks_git = cmp_path_names_files(hash) &&
+                         !json_is_true(json_object_get(path->scan, "hasTracked"));
         path->untracked = find_untracked_text(p, path, lacks_git);
     }
     /* Once it has files, a checkout that lacks them must not change its definition. */
-    bool gets_files =
-        names_files(hash) || (path->has_tracked && !has_failed && hash[0] != '\0' &&
-                              !has_volume_per_instance(p, path));
+    bool gets_files = cmp_path_names_files(hash) ||
+                      (path->has_tracked && !has_failed && hash[0] != '\0' &&
+                       !has_volume_per_instance(p, path));
     if (!gets_files) {
         json_decref(mu_steal(&path->order));
         json_decref(mu_steal(&path->scan));
         return;
     }
     path->kind = PATH_BOTH;
-    if (file_count(path) > 0 || has_failed) {
+    if (cmp_path_file_count(path) > 0 || has_failed) {
         (void)stays_in_project(p, path); /* it reports its error */
         report_scan_error(p, path);
     }
@@ -927,11 +764,12 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     }
     scan_for_kind(p, path);
     if (path->kind == PATH_OPEN) {
-        path->kind = file_count(path) > 0 || asks_to_send(path) ? PATH_BOTH : PATH_DATA;
+        path->kind =
+            cmp_path_file_count(path) > 0 || asks_to_send(path) ? PATH_BOTH : PATH_DATA;
         /* Placeholders are sent for the sake of their directories. They say that the
          * directory is for data, so a local database must not follow them later. */
-        path->is_stored_data =
-            file_count(path) > 0 && !asks_to_send(path) && has_only_placeholders(path);
+        path->is_stored_data = cmp_path_file_count(path) > 0 && !asks_to_send(path) &&
+                               cmp_path_has_only_placeholders(path);
     }
     choose_owner_of_empty(p, path);
 }
@@ -997,8 +835,8 @@ static struct copy_load load_of(struct path_plan *p, const struct local_path *pa
         return (struct copy_load){.files = 1, .bytes = encoded_size(p, path->local)};
     }
     const json_t *found, *entries = json_object_get(path->scan, "entries");
-    struct copy_load load = {.files = file_count(path),
-                             .folder_files = file_count(path),
+    struct copy_load load = {.files = cmp_path_file_count(path),
+                             .folder_files = cmp_path_file_count(path),
                              .folder_bytes = (size_t)cli_integer(path->scan, "bytes")};
     if (path->is_exact) {
         load.other_entries =
@@ -1108,13 +946,14 @@ static void place_read_only_directory(struct path_plan *p, struct local_path *pa
     if (path->mounts.count == 0) {
         return; /* it has left the file, and has no data to keep */
     }
-    if (file_count(path) == 0 && cli_integer(p->stored, path->key) == PATH_FILES) {
+    if (cmp_path_file_count(path) == 0 &&
+        cli_integer(p->stored, path->key) == PATH_FILES) {
         cmp_error(p->r, path->at,
                   "'%s' is missing or empty, and the service would lose its files. Bring "
                   "them back, or remove the mount.",
                   path->key);
     }
-    if (file_count(path) == 0 && !path->is_exact) {
+    if (cmp_path_file_count(path) == 0 && !path->is_exact) {
         path->root = path;
     } else if (!fits_into_definitions(p, path)) {
         choose_blob(p, path);
@@ -1126,7 +965,7 @@ static void place_read_only_directory(struct path_plan *p, struct local_path *pa
 static void check_missing(struct path_plan *p, const struct local_path *path)
 {
     MU_AUTO_BUF(real, CMP_TEXT_MAX);
-    if (path->is_file || path->has_volume || file_count(path) > 0 ||
+    if (path->is_file || path->has_volume || cmp_path_file_count(path) > 0 ||
         cli_integer(p->stored, path->key) != PATH_OPEN) {
         return;
     }
@@ -1184,354 +1023,6 @@ static void choose_root(struct path_plan *p, struct local_path *path)
     }
 }
 
-/* ---- the result ---- */
-
-static void warn_of_unsent(struct path_plan *p, const struct local_path *path)
-{
-    const char *target = cmp_text(path->at, "target", "");
-    if (path->root == NULL || path->root->wished == PATH_DATA) {
-        return;
-    }
-    if (path->has_tracked && path->kind == PATH_DATA) {
-        cmp_warn(
-            p->r, path->at,
-            "The files that git tracks in '%s' are not sent, because the directory "
-            "was deployed as data. To send all its files that git does not ignore, "
-            "write 'x-muster: {mounts: {%s: both}}'. To send none, write 'data' there.",
-            path->key, target);
-    } else if (path->untracked != NULL) {
-        cmp_warn(p->r, path->at,
-                 "'%s/%s' is not sent, because '%s' was deployed as data, and gets only "
-                 "files that git tracks. Add the file to git, or write 'x-muster: "
-                 "{mounts: {%s: both}}' to send untracked files too. To send none, write "
-                 "'data' there.",
-                 path->key, path->untracked, path->key, target);
-    }
-}
-
-/* The kind in its label. No later deploy may take local data for the project's files. */
-static enum path_kind lasting_kind(const struct local_path *path)
-{
-    return path->is_stored_data ? PATH_DATA : path->kind;
-}
-
-static void explain_path(struct path_plan *p, const struct local_path *path)
-{
-    static const char *const meanings[] = {
-        "", "'files': a read-only copy, which each deploy updates",
-        "'both': a volume that starts with the local files and gets their changes",
-        "'data': a volume that starts empty"};
-    const char *target = cmp_text(path->at, "target", "");
-    bool is_new = cli_integer(p->stored, path->key) != lasting_kind(path);
-    warn_of_unsent(p, path);
-    if (has_withheld(path) && path->mounts.count > 0 &&
-        json_object_get(p->wished_sends, path->key) == NULL &&
-        (path->kind != PATH_DATA || (path->root == path && path->wished == PATH_OPEN))) {
-        warn_of_withheld(p, path);
-    }
-    if (path->wants_copies && path->root != NULL) {
-        cmp_error(p->r, path->at,
-                  "'%s' is too large or empty, or it is inside a volume, so it cannot be "
-                  "'copies'. Write 'files'.",
-                  path->key);
-    }
-    /* An exact copy is what the file says, and ties nothing to a host. */
-    if (!is_new || ((path->is_exact || path->pack != NULL) && path->root == NULL)) {
-        return;
-    }
-    cmp_detail(p->all, path->is_text
-                           ? json_sprintf(
-                                 "%s is writable, so it becomes a volume that ties its "
-                                 "services to one host. If they only read it, add ':ro'.",
-                                 path->key)
-                           : json_sprintf("%s is %s.", path->key, meanings[path->kind]));
-    p->has_new_data |= path->kind >= PATH_BOTH;
-    if (path->kind == PATH_DATA && path->root != NULL && !path->root->has_volume &&
-        (file_count(path) > 0 || has_withheld(path) ||
-         json_object_get(path->scan, "error"))) {
-        cmp_warn(p->r, path->at,
-                 "%s starts empty, although '%s' has data on this machine. 'muster "
-                 "volume copy' brings it into the volume %s.",
-                 target, path->key, volume_name(p, path->root->key, false));
-    }
-}
-
-static const char *kind_text(const struct path_plan *p, const struct local_path *path)
-{
-    return mu_arena_printf(&p->r->arena, "%s %s",
-                           path->is_text && path->kind == PATH_BOTH
-                               ? BOTH_TEXT
-                               : path_kinds[lasting_kind(path)],
-                           path->key);
-}
-
-static struct cmp_store *store_of(struct path_plan *p, const struct local_path *path)
-{
-    const struct local_path *root = path->root;
-    return cmp_store_get(p->all, volume_name(p, root->key, root->is_file), root->key,
-                         root->at);
-}
-
-/* Whether the path has no content to send, but is more than one empty folder. */
-static bool needs_frame(const struct local_path *path)
-{
-    if (path->is_file) {
-        return has_withheld(path);
-    }
-    if (path->keeps_owner) {
-        return true;
-    }
-    return path->kind == PATH_DATA && path->wished == PATH_OPEN && !path->has_volume &&
-           !has_withheld(path) &&
-           json_array_size(json_object_get(path->scan, "entries")) > 0;
-}
-
-static uint32_t described_kind(const struct local_path *path)
-{
-    if (path->kind == PATH_FILES) {
-        return MU_COMPOSE_FILES;
-    }
-    bool is_empty = lasting_kind(path) == PATH_DATA || needs_frame(path) ||
-                    has_only_placeholders(path);
-    return is_empty ? MU_COMPOSE_DATA : MU_COMPOSE_BOTH;
-}
-
-static void write_store(struct path_plan *p, struct local_path *path)
-{
-    struct cmp_store *store = store_of(p, path);
-    store->kind = described_kind(path->root);
-    cmp_put_text(p->r, store->labels, path_label(p, CMP_LABEL_PATH, path),
-                 kind_text(p, path));
-    if (path != path->root || (path->kind == PATH_DATA && !needs_frame(path)) ||
-        path->order == NULL) {
-        return;
-    }
-    double mb = exp2(ceil(log2(cli_number(path->scan, "bytes") / 1048576 + 1)) + 1);
-    store->former_mb =
-        fmax(mb, path->kind == PATH_FILES || path->is_text ? 64 : store->former_mb);
-    store->needs_holder = true;
-    store->folder = path->order;
-    cmp_json_set(path->order, "volume", json_string(store->name));
-    cmp_json_set(path->order, "labels", json_object());
-    cmp_json_set(path->order, "before", json_object());
-    cmp_json_set(path->order, "deployed", json_object());
-    cmp_json_set(path->order, "writtenFiles", json_object());
-    cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
-    /* The service may rely on the owner that the agent has given the volume. */
-    cmp_json_set(path->order, "keepsTop",
-                 json_boolean(path->is_stored_data && path->has_volume));
-    cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
-    (void)json_array_append_new(p->all->out->folders, json_incref(path->order));
-}
-
-/* The label restarts the service with new files, and names the files of each version. */
-static void
-label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
-{
-    const char *label = path_label(p, PLUG_LABEL_FILES, path);
-    const json_t *stored = cli_find(p->all->cluster->apps, "id", a->id);
-    const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
-    /* A file that is not sent stays in its volume as it is. So does a directory that is
-     * missing or empty here, as that of the uploads in a fresh clone. */
-    bool sends_nothing =
-        needs_frame(path) || (path == path->root && file_count(path) == 0);
-    json_auto_t *hash =
-        json_string(sends_nothing && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
-    bool is_corrected = cli_is(path->scan, "plainHash", old) &&
-                        !cli_is(path->scan, "hash", old) &&
-                        rule_for(p->wished_sends, path) == NULL;
-    bool waits =
-        is_corrected &&
-        CMP_KEEPS(p->all, a, CMP_OLD_NO_IGNORED_FILES, .subject = path->key,
-                  .correction = mu_arena_printf(
-                      &p->r->arena,
-                      "The read-only directory '%s' gets the files that git ignores. "
-                      "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
-                      path->key));
-    /* A folder that gets no files lacks both objects, and a new service has no label. */
-    (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
-    (void)json_object_set(json_object_get(path->root->order, "before"), label,
-                          json_object_get(json_object_get(stored, "labels"), label));
-    cmp_json_set(json_object_get(a->json, "labels"), label,
-                 waits ? json_string(old) : json_incref(hash));
-}
-
-/* The files label cannot restart a service if only the volume's files were outdated. A
- * holder stores the count before the files are written. So the restart stays due if the
- * command is interrupted, or leaves a service out. */
-static void label_repairs(struct path_plan *p,
-                          struct cmp_app *a,
-                          const struct local_path *path,
-                          const char *below)
-{
-    const char *files_label = path_label(p, PLUG_LABEL_FILES, path);
-    const char *label = path_label(p, LABEL_REPAIRS, path);
-    const json_t *order = path->root->order;
-    const json_t *hash = json_object_get(json_object_get(order, "labels"), files_label);
-    const json_t *app;
-    uint64_t count = 0, stored;
-    size_t i;
-    json_array_foreach (p->all->cluster->apps, i, app) {
-        const json_t *labels = json_object_get(app, "labels");
-        if (mu_parse_u64(cli_text(labels, label), &stored, NULL) == 0 && stored > count) {
-            count = stored;
-        }
-        if (json_equal(json_object_get(labels, files_label), hash)) {
-            cmp_json_set(json_object_get(order, "deployed"), files_label,
-                         json_string(below));
-        }
-    }
-    count += json_object_get(p->all->repaired, files_label) != NULL;
-    if (count == 0) {
-        return;
-    }
-    const char *text = mu_arena_printf(&p->r->arena, "%" PRIu64, count);
-    struct cmp_store *store = store_of(p, path);
-    if (json_is_true(
-            json_object_get(cmp_store_keeper(p->all, store->name, NULL), "holdsOnly"))) {
-        cmp_put_text(p->r, store->labels, label, text);
-    }
-    /* A job reads the files at each run. */
-    if (!a->is_job) {
-        cmp_json_set(json_object_get(a->json, "labels"), label, json_string(text));
-    }
-}
-
-/* Record that git tracks nothing in a directory of data, for review_data(). That is not
- * worth a restart, or another run of a job. */
-static void
-label_data(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
-{
-    const char *label = path_label(p, PLUG_LABEL_FILES, path);
-    const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
-    bool is_kept = old[0] != '\0' && !names_files(old);
-    bool is_empty = !path->is_file && !path->has_tracked && has_only_placeholders(path);
-    if (!is_kept &&
-        (!is_empty || path->wished == PATH_DATA || path->root->wished == PATH_DATA ||
-         !(a->is_job ? cmp_is_new(p->all, a) : cmp_rides_along(p->all, a, false)))) {
-        return;
-    }
-    const char *value = is_kept ? old : PLUG_NO_FILES_YET;
-    cmp_json_set(json_object_get(a->json, "labels"), label, json_string(value));
-    /* The directory around it may get files. Each of its versions needs all labels. */
-    json_t *labels = json_object_get(path->root->order, "labels");
-    if (labels != NULL && path->root->kind != PATH_DATA) {
-        cmp_json_set(labels, label, json_string(value));
-        (void)json_object_set(
-            json_object_get(path->root->order, "before"), label,
-            json_object_get(json_object_get(cmp_stored(p->all, a), "labels"), label));
-    }
-}
-
-static void mount_path(struct path_plan *p,
-                       struct cmp_app *a,
-                       struct cmp_node *entry,
-                       const struct local_path *path)
-{
-    json_t *labels = json_object_get(a->json, "labels");
-    if (path->kind == PATH_FILES && (!path->is_file || path->wished == PATH_FILES)) {
-        cmp_put_text(p->r, entry, "read_only", "true");
-    }
-    const struct cmp_copy_place at = {p->all, a, entry, cmp_text(entry, "target", "")};
-    cmp_put_text(p->r, entry, "is_text", path->is_text ? "true" : "false");
-    if (path->root != NULL) {
-        const char *below = path->key + strlen(path->root->key);
-        /* With ".", the folder hides the image's files, as under Compose. */
-        below = below[0] != '\0' ? below + 1
-                : path->is_file  ? strrchr(path->local, '/') + 1
-                                 : ".";
-        cmp_store_mount(p->all, store_of(p, path), a, entry, below);
-        if (path->is_file && !cmp_is(entry, "read_only", "true")) {
-            /* A volume that gets no files lacks the object. */
-            (void)json_object_set(json_object_get(path->root->order, "writtenFiles"),
-                                  below, json_true());
-        }
-        if (path->kind != PATH_DATA) {
-            label_files(p, a, path);
-            label_repairs(p, a, path, below);
-        } else {
-            label_data(p, a, path);
-        }
-    } else if (path->pack != NULL) {
-        cmp_blobs_mark(p->all, entry, path->pack);
-        cmp_json_set(labels, path_label(p, CMP_LABEL_PATH, path),
-                     json_string(kind_text(p, path)));
-    } else if (!path->is_file) {
-        size_t i;
-        const json_t *file;
-        struct cmp_node *copies = cmp_new(p->r, CLI_NODE_LIST, entry);
-        json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-            const json_t *found = cli_find(json_object_get(path->scan, "entries"), "path",
-                                           json_string_value(file));
-            /* Another service's exact copy adds no files to a plain one. */
-            if (json_is_true(json_object_get(found, "isExtra")) && path->is_exact &&
-                rule_for(p->wished_sends, path) == NULL) {
-                continue;
-            }
-            struct cmp_node *n = cmp_new(p->r, CLI_NODE_MAP, entry);
-            cmp_put_text(p->r, n, "path",
-                         mu_arena_strdup(&p->r->arena, json_string_value(file)));
-            cmp_put_text(p->r, n, "is_ignored",
-                         json_is_true(json_object_get(found, "isExtra")) ? "true"
-                                                                         : "false");
-            cmp_append(copies, n);
-        }
-        cmp_put(entry, "copies", copies);
-        if (path->is_exact && cmp_copies_are_exact(&at, path->scan)) {
-            cmp_put_text(p->r, entry, "scan", path->key);
-            cmp_json_set(p->all->scans, path->key, json_incref(path->scan));
-        }
-        /* The label guards the files against a checkout that lacks the folder. */
-        if (file_count(path) > 0) {
-            cmp_json_set(labels, path_label(p, CMP_LABEL_PATH, path),
-                         json_string(kind_text(p, path)));
-        }
-    } else if (json_is_true(json_object_get(p->texts, path->key)) &&
-               cmp_stored_volume(cmp_stored(p->all, a), at.target) != NULL) {
-        cmp_warn(p->r, entry,
-                 "%s becomes a copy of '%s'. If the service has changed it, that version "
-                 "stays in the volume %s.",
-                 at.target, path->key, volume_name(p, path->key, true));
-    }
-}
-
-static void mount_paths(struct path_plan *p, struct cmp_app *a)
-{
-    struct cmp_node *entries = cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes");
-    struct cmp_node *entry = cmp_first(entries);
-    for (size_t left = entries != NULL ? entries->count : 0; left > 0;
-         left--, entry = entry->next) {
-        const struct local_path *path = find_path(p, key_of(p, entry));
-        if (path == NULL || cmp_is_full(p->r)) {
-            continue;
-        }
-        mount_path(p, a, entry, path);
-        /* A folder in this one may have a volume of its own. */
-        for (const struct local_path *in = path + 1; in < p->paths.v + p->paths.count;
-             in++) {
-            if (!cmp_lies_in(in->key, path->key) || in->root != in) {
-                continue;
-            }
-            struct cmp_node *inner = cmp_copy(p->r, entry);
-            const char *target =
-                cmp_absolute(p->r, mu_arena_printf(&p->r->arena, "/%s/%s",
-                                                   cmp_text(entry, "target", ""),
-                                                   in->key + strlen(path->key)));
-            bool is_taken = false;
-            CMP_EACH(other, entries)
-            {
-                is_taken |= cmp_is(other, "target", target);
-            }
-            if (!is_taken) {
-                cmp_put_text(p->r, inner, "target", target);
-                cmp_put_text(p->r, inner, "wish", "");
-                mount_path(p, a, inner, in);
-                cmp_append(entries, inner);
-            }
-        }
-    }
-}
-
 /* ---- global services ---- */
 
 /* Their copies may fill the whole definition. Adds to `load` if the path fits. */
@@ -1576,7 +1067,7 @@ static void plan_global_blobs(struct path_plan *p, struct cmp_app *a)
     CMP_EACH(entry, entries)
     {
         MU_AUTO_BUF(real, CMP_TEXT_MAX);
-        const char *key = cmp_is_full(p->r) ? NULL : key_of(p, entry);
+        const char *key = cmp_is_full(p->r) ? NULL : cmp_path_key_of(p, entry);
         unsigned mode =
             key != NULL ? w->find(w->arg, cmp_path(p->r, p->all->folder, key), &real) : 0;
         if (mode == 0 || !cmp_is(entry, "read_only", "true") ||
@@ -1637,10 +1128,10 @@ void cmp_paths_plan(struct cmp_apps *all)
         choose_root(&p, path);
         complete_scan(&p, path);
         if (path->root != NULL) {
-            write_store(&p, path);
+            cmp_path_write_store(&p, path);
         }
         if (path->root != NULL || !path->is_file) {
-            explain_path(&p, path);
+            cmp_path_explain(&p, path);
         }
     }
     for (size_t i = 0; i < p.paths.count && !cmp_has_failed(p.r); i++) {
@@ -1656,7 +1147,7 @@ void cmp_paths_plan(struct cmp_apps *all)
                        all->group + 1));
     }
     for (size_t i = 0; i < all->count; i++) {
-        mount_paths(&p, &all->v[i]);
+        cmp_path_write_mounts(&p, &all->v[i]);
         plan_global_blobs(&p, &all->v[i]);
     }
     for (size_t i = 0; i < p.paths.count; i++) {

@@ -263,7 +263,7 @@ MAY_KNOW_CONVENTIONS = (
     "plugins/api/marathon/apply/codec_retired.c",  # writes the labels of a removed service
     "cli/described.c", "cli/compose/defaults/derive.c", "plugins/api/marathon/apply/older_owners.c",  # for older leaders and clients
     "cli/compose/names/", "cli/verbs/removal.c",  # the engine's name of a volume, which only its label has
-    *(f"cli/compose/{name}." for name in "holders networks paths stores translate volumes".split()))
+    *(f"cli/compose/{name}." for name in "holders networks path_results paths stores translate volumes".split()))
 # Docker's `mount` parameter has one writer and one decoder.
 MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)')
 MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")

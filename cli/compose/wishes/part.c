@@ -1,11 +1,11 @@
 /* See part.h. */
 #include "cli/compose/wishes/part.h"
-#include "cli/compose/extension/schedule.h"
 
 #include <string.h>
 
 #include "base/alloc.h"
 #include "cli/compose/carried.h"
+#include "cli/compose/extension/schedule.h"
 #include "cli/compose/stored/uses.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
