@@ -445,6 +445,12 @@ def the_log_of_an_ignored_database_stays_with_it():
         r.git("init")
         r.up("app.db-wal")
         has(texts(directory(c, "dir-")), {"README": "rows", "travel-journal": "a text"}, "no part of the database arrives")
+        r.git("add", "-A")
+        (r.dir / "data/app.db").unlink()  # as in a fresh clone
+        put(directory(c, "dir-"), {"app.db-wal": "the service's rows"})
+        r.write("data/README", "more rows")
+        r.up("app.db-wal")
+        has(texts(directory(c, "dir-")), {"README": "more rows", "travel-journal": "a text", "app.db-wal": "the service's rows"}, "a committed log stays here too")
 
 
 def an_ignored_text_of_the_kind_both_is_sent():
