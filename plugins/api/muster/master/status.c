@@ -285,6 +285,22 @@ static void note_primary(struct summary *s, const struct mst_crowd *crowd)
     mu_strings_add(&s->notes, text);
 }
 
+/* The command that began the release may have exited before it failed. */
+static void note_rollback(struct summary *s, const struct mst_app_facts *f)
+{
+    enum { SHOWN_MS = 60 * 60 * 1000 };
+    const struct mu_app *app = f->row->app;
+    const struct mu_release_failure *failure = f->row->release_failure;
+    if (failure == NULL || failure->rollback_id == NULL ||
+        f->now_ms - failure->wall_ms >= SHOWN_MS || s->notes.count >= NAMES_MAX) {
+        return;
+    }
+    mu_auto_free char *text = plug_format(
+        "a release of %s failed in the last hour, and was rolled back. See '%s'",
+        plug_app_title(app).s, plug_app_command(app, "why", app->id + 1).s);
+    mu_strings_add(&s->notes, text);
+}
+
 static void on_app(void *arg, const void *row)
 {
     struct summary *s = arg;
@@ -325,6 +341,7 @@ static void on_app(void *arg, const void *row)
     }
     mu_buf_release(&why);
     note_primary(s, facts.crowd);
+    note_rollback(s, &facts);
     s->apps++;
     uint32_t wanted =
         r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
