@@ -189,7 +189,6 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         .one_off = json_incref(a.sources.stack.one_off),
         .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),
         .run_secrets = json_incref(a.sources.stack.run_secrets),
-        .outdated = json_incref(a.sources.stack.outdated),
         .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
                                       "0.4.0") == NULL,
         .has_changed = cli_applying_changes(&a) || a.has_sent_files,
@@ -227,7 +226,6 @@ void cli_applied_release(struct cli_applied *applied)
     json_decref(applied->one_off);
     json_decref(applied->awaited_jobs);
     json_decref(applied->run_secrets);
-    json_decref(applied->outdated);
     json_decref(applied->diff);
     json_decref(applied->job_diff);
     json_decref(applied->deployment);

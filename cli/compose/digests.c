@@ -172,19 +172,24 @@ static void pin_job(const struct cmp_app *a, const char *digest)
     cmp_json_set(a->docker, "pinnedImage", json_string(pinned));
 }
 
-void cmp_digests_adopt(struct cmp_apps *all, const struct cmp_app *a, const json_t *facts)
+const char *cmp_digests_find(const struct cmp_app *a, const json_t *facts)
 {
     size_t i;
     const json_t *name;
-    if (json_object_get(all->out->adopted_jobs, a->id) == NULL) {
-        return;
-    }
     json_array_foreach (json_object_get(facts, "digests"), i, name) {
         const char *digest = plug_repo_digest(json_string_value(name), cmp_image_name(a));
         if (digest != NULL) {
-            pin_job(a, digest);
-            return;
+            return digest;
         }
+    }
+    return NULL;
+}
+
+void cmp_digests_adopt(struct cmp_apps *all, const struct cmp_app *a, const json_t *facts)
+{
+    const char *digest = cmp_digests_find(a, facts);
+    if (digest != NULL && json_object_get(all->out->adopted_jobs, a->id) != NULL) {
+        pin_job(a, digest);
     }
 }
 

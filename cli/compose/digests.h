@@ -21,5 +21,7 @@ bool cmp_has_pull_policy(const struct cli_session *s,
                          const char *policy);
 /* The name of the service's image, or "". */
 const char *cmp_image_name(const struct cmp_app *a);
+/* The digest of the image of `a` in its repository, according to `facts`. NULL: none. */
+const char *cmp_digests_find(const struct cmp_app *a, const json_t *facts);
 
 #endif

@@ -3,14 +3,13 @@
 
 #include <string.h>
 
-#include <muster/time.h>
-
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/compose/anonymous.h"
+#include "cli/compose/carried.h"
 #include "cli/compose/choice.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/digests.h"
-#include "cli/compose/stores.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -23,6 +22,8 @@
 #include "containers/images/pins.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
+
+#define LABEL_IMAGE_ID "MUSTER_COMPOSE_IMAGE_ID"
 
 /* A search asks the first hosts for their copy, and then lets one host pull. If that
  * fails, the image may have been loaded on one of the other hosts. */
@@ -264,32 +265,23 @@ static bool adopt_local_image(struct cmp_choice *c,
     return image != NULL;
 }
 
-/* Without a digest, no definition changes when `docker build` or `docker load` moves the
- * tag. But a container cannot have an image that is younger than itself. */
-static void note_if_outdated(const struct cli_session *s,
-                             struct cmp_apps *all,
-                             const struct cmp_app *a,
-                             const struct image_search *q)
+/* An image from `docker build` or `docker load` on a host has no digest. Its ID in a
+ * label makes a rebuild a change of the service. */
+static void
+label_image_id(struct cmp_apps *all, struct cmp_app *a, const struct image_search *q)
 {
-    int64_t created_ms, started_ms;
-    if (strchr(q->image, '@') != NULL || cmp_replicas(a) == 0 ||
-        mu_time_parse(cli_text(q->facts, "created"), &created_ms, NULL) < 0 ||
-        created_ms > rt_clock_wall_ms()) {
-        return;
+    bool has_new_name = !is_stored_image(all, a, cmp_image_name(a));
+    const json_t *stored = json_object_get(cmp_stored(all, a), "labels");
+    const char *id = has_new_name ? "" : cli_text(stored, LABEL_IMAGE_ID);
+    bool is_local = strchr(q->image, '@') == NULL &&
+                    cli_text(q->facts, "id")[0] != '\0' &&
+                    cmp_digests_find(a, q->facts) == NULL &&
+                    !json_is_true(json_object_get(q->facts, "built"));
+    if (is_local && cmp_rides_along(all, a, has_new_name || id[0] != '\0')) {
+        id = cli_text(q->facts, "id");
     }
-    size_t i;
-    const json_t *task, *app = cli_find(all->cluster->apps, "id", a->id);
-    json_array_foreach (json_object_get(app, "tasks"), i, task) {
-        if (mu_time_parse(cli_text(task, "startedAt"), &started_ms, NULL) == 0 &&
-            started_ms < created_ms) {
-            cmp_json_set(all->out->outdated, a->id, json_string(q->image));
-        }
-    }
-    if (s->mode == CLI_MODE_COMPARE &&
-        json_object_get(all->out->outdated, a->id) != NULL) {
-        cmp_note(all,
-                 json_sprintf("'up' restarts %s, because a host has a newer image '%s'.",
-                              a->service->key, q->image));
+    if (id[0] != '\0') {
+        cmp_json_set(json_object_get(a->json, "labels"), LABEL_IMAGE_ID, json_string(id));
     }
 }
 
@@ -305,7 +297,9 @@ static void take_search_result(struct cmp_choice *c,
         return;
     }
     cmp_digests_adopt(all, a, q->facts);
-    note_if_outdated(c->s, all, a, q);
+    if (!a->is_job) {
+        label_image_id(all, a, q);
+    }
     if (!all->is_private) {
         a->volume_facts = q->facts;
     } else if (q->facts != NULL) {

@@ -15,7 +15,6 @@ void cli_stack_init(struct cli_stack *stack)
         .holder_hosts = json_object(),
         .temporary_paths = json_object(),
         .split_paths = json_object(),
-        .outdated = json_object(),
         .fresh_volumes = json_object(),
         .kept_defaults = json_object(),
         .corrections = json_array(),
@@ -52,7 +51,6 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->holder_hosts);
     json_decref(stack->temporary_paths);
     json_decref(stack->split_paths);
-    json_decref(stack->outdated);
     json_decref(stack->fresh_volumes);
     json_decref(stack->kept_defaults);
     json_decref(stack->corrections);

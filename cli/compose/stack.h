@@ -65,8 +65,6 @@ struct cli_stack {
     struct cmp_cluster cluster;
     struct cmp_preview preview;
     struct cmp_provenance provenance;
-    json_t *outdated; /* a service's id -> its tag, which has moved on a host since its
-                         start */
     json_t *adopted_jobs; /* see cmp_digests_adopt(); the keys are ids. May be NULL */
     json_t *digests;      /* that field of POST /muster/apply, or NULL */
 

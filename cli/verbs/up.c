@@ -53,16 +53,14 @@ static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *
     }
 }
 
-/* Restart the services that the apply has left running, for --force-recreate or for a
- * newer image under their tag. */
-static int
-restart_unchanged(struct verb *v, struct cli_applied *applied, const json_t *running)
+/* For --force-recreate: restart the services that the apply has left running. */
+static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *running)
 {
     size_t i;
     const json_t *app;
     struct mu_strings due = {0};
     json_auto_t *named = verb_chosen_services(v, false);
-    json_array_foreach (json_object_get(applied->diff, "apps"), i, app) {
+    json_array_foreach (json_object_get(diff, "apps"), i, app) {
         const char *id = cli_text(app, "id");
         if ((!cli_is(app, "action", "none") && !cli_is(app, "action", "update") &&
              !cli_is(app, "action", "redeploy")) ||
@@ -72,16 +70,10 @@ restart_unchanged(struct verb *v, struct cli_applied *applied, const json_t *run
         if (verb_has(v, VERB_RECREATE) && json_object_get(running, id) != NULL &&
             json_object_get(named, verb_service_name(v, id)) != NULL) {
             mu_strings_add(&due, id);
-        } else if (json_object_get(applied->outdated, id) != NULL &&
-                   !verb_has(v, VERB_NO_RECREATE)) {
-            cli_hint(v->s, "%s restarts, because a host has a newer image '%s'.",
-                     verb_service_name(v, id), cli_text(applied->outdated, id));
-            mu_strings_add(&due, id);
         }
     }
     int status = CLI_DONE;
     if (due.count > 0) {
-        applied->has_changed = true;
         v->s->wants_json = false;
         v->s->out = v->s->err;
         status = verb_act(v, "restart", &due);
@@ -192,7 +184,7 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
     s->has_more_steps = true;
     status = status != CLI_DONE ? status : cli_apply_and_tell(v->s, &applied);
     status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
-    status = status != CLI_DONE ? status : restart_unchanged(v, &applied, running);
+    status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
     if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {
         status = verb_await_health(v, applied.release);
     }

@@ -239,6 +239,8 @@ def a_failed_up_after_down_starts_the_last_good_version():
         said = p("up", "--wait", status=1).stderr
         check("runs release 1 again" in said and "spare is rolled back, and stays stopped" in said, "the release is rolled back", said)
         wait(lambda: [len(p.ids(name)) for name in ("web", "worker", "spare")] == [2, 1, 0], "the services of release 1 run", 20)
+        notes = " ".join(muster("status", who="admin", status=None).stdout.split())
+        check(notes.count("was rolled back") == 1 and "muster compose -p revived why worker" in notes, "the status names the service that has failed", notes)
         check("exit 1" not in p("exec", "worker", "cat", "/proc/1/cmdline", who="operator").stdout, "the worker has its good version")
         p.change(web=service(scale=0), worker=service("echo good"))
         p("up", "--wait")
@@ -260,11 +262,11 @@ def a_failed_fix_leaves_a_stopped_service_stopped():
 
 
 def up_deploys_an_image_that_was_rebuilt_on_the_host():
-    migrate = {"image": "rebuilt", "command": "cp /version /data/schema", "volumes": ["data:/data"]}
+    migrate = {"image": "rebuilt", "user": "root", "command": "cp /version /data/schema", "volumes": ["data:/data"]}
     web = service(image="rebuilt", volumes=["data:/data"], depends_on={"migrate": {"condition": "service_completed_successfully"}})
     with Project("revived", {"volumes": {"data": {}}}, web=web, migrate=migrate, other=service()) as p:
-        def build(version):
-            subprocess.run(["docker", "build", "-t", "rebuilt", "-"], input=f"FROM busybox\nRUN echo {version} >/version", text=True, capture_output=True, check=True)
+        def build(version, more=""):
+            subprocess.run(["docker", "build", "-t", "rebuilt", "-"], input=f"FROM busybox\nRUN echo {version} >/version\n{more}", text=True, capture_output=True, check=True)
         build("first")
         p("up", "--wait")
         before, other = p.ids("web"), p.ids("other")
@@ -272,10 +274,21 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         p("up", "--wait", "--no-recreate")
         p("up", "--wait", "other")
         check(p.ids("web") == before, "the options that spare a service hold")
-        check("restarts web" in p("up", "--dry-run").stderr, "a dry run announces the restart")
-        said = p("up", "--wait")
-        check("newer image" in said.stderr and "Nothing to change" not in said.stdout + said.stderr, "the command says why it restarts", said)
-        check(p("exec", "web", "cat", "/version", "/data/schema", who="operator").stdout == "second\nsecond\n", "the new image runs, after its migration")
+        said = p("up", "--dry-run")
+        check("image ID" in said.stdout + said.stderr, "a dry run announces the change", said)
+
+        def deploy(version):
+            p("up", "--wait")
+            found = p("exec", "web", "cat", "/version", "/data/schema", who="operator").stdout
+            check(found.split() == [version] * 2, f"the {version} image runs, after its migration", found)
+        deploy("second")
+        build("first")  # from the cache, so the image is older than the containers
+        deploy("first")
+        build("broken", "USER missing")
+        with p.begin("up", "--wait") as broken:  # it would wait for a rollback, which has no other image
+            check(any(b"has failed" in line for line in broken.stdout), "the release fails")
+        build("fixed")
+        deploy("fixed")
         before = p.ids("web")
         p("up", "--wait")
         check((p.ids("web"), p.ids("other")) == (before, other), "nothing else restarts")

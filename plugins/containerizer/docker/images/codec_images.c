@@ -280,9 +280,6 @@ char *dkr_recode_facts(const char *name, const char *text, size_t len)
     if (text_of(root, "Id")[0] != '\0') {
         (void)json_object_set(facts, "id", json_object_get(root, "Id"));
     }
-    if (text_of(root, "Created")[0] != '\0') {
-        (void)json_object_set(facts, "created", json_object_get(root, "Created"));
-    }
     const char *system = text_of(root, "Os"), *processor = text_of(root, "Architecture");
     if (system[0] != '\0' && processor[0] != '\0') {
         (void)json_object_set_new(facts, "platform",

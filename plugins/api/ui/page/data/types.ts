@@ -837,7 +837,6 @@ export interface ImageFacts {
   user: string; // Default user of the image.
   healthcheck: Record<string, unknown> | null; // The image's `HEALTHCHECK`, in Docker's format.
   id?: string; // ID of the image in the host's Docker engine.
-  created?: string; // When the image was built, as the Docker engine reports it.
   built: boolean; // Whether `muster apply` built the image on that host.
   platform?: string; // Platform of the image, such as `linux/amd64`.
   digests?: string[]; // Repository digests of the image.
