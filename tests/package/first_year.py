@@ -230,7 +230,7 @@ def a_pipeline_releases_a_good_and_a_broken_version(team):
     team.customers.excuse("the broken version gets traffic", broken)
     check_version(team, "2")
     history = enter(team.laptop, "muster history shop")
-    check(re.search(r"token\S*\bci\b.* of /shop/web has failed", history) and "rolled back automatically" in history, "the history names the token and the rollback")
+    check(re.search(r"token\S*\bci\b.* of web of the project shop has failed", history) and "rolled back automatically" in history, "the history names the token and the rollback")
 
 
 def each_host_is_upgraded_and_rebooted(team):
