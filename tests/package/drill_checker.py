@@ -171,10 +171,11 @@ def check_statuses(scene):
     site = scene.site
     orders = [order for order in site.customers.orders if order.begin >= scene.begin and not any(begin <= order.begin <= end for begin, end in scene.excused)]
     statuses = [status for status in site.statuses if status.begin >= scene.begin and not any(begin <= status.end <= end for begin, end in scene.excused)]
-    complaints = rules.judge_statuses(orders, statuses, scene.causes, site.clocks.timers.between, site.customers.IS_QUIET)
+    at_least = rules.HUNG_DISK_SECONDS if any(part.name == "hung_disk" for part in scene.step) else 0
+    complaints = rules.judge_statuses(orders, statuses, scene.causes, site.clocks.timers.between, site.customers.IS_QUIET, at_least)
     for text in complaints:
         scene.find(2, text)
-    return [] if complaints else rules.judge_statuses(orders, statuses, scene.causes, lambda begin, end: end - begin, site.customers.IS_QUIET)
+    return [] if complaints else rules.judge_statuses(orders, statuses, scene.causes, lambda begin, end: end - begin, site.customers.IS_QUIET, at_least)
 
 
 def check_orders(scene):

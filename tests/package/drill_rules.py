@@ -6,6 +6,7 @@ import itertools
 import re
 
 NOTICE_SECONDS = 15
+HUNG_DISK_SECONDS = 27  # a host writes every 5 s, and reports a write that has taken 20 s. Slow disks must raise no alarm
 # The next limits are for a quiet site.
 HANG_SECONDS = 60  # a gateway needs five waiting requests to see a hang
 NOTICE_FAILURES, QUIET_NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
@@ -125,14 +126,15 @@ def fault_of_status(status, causes, is_whole_site):
     return None
 
 
-def judge_statuses(orders, statuses, causes, between, is_quiet=False):
+def judge_statuses(orders, statuses, causes, between, is_quiet=False, at_least=0):
     """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
     gateways = sorted({order.gateway for order in orders if order.gateway})
+    limit = max(QUIET_NOTICE_SECONDS if is_quiet else NOTICE_SECONDS, at_least)
     led = [status for status in statuses if is_quiet and "leader" in (status.answer or {})]
     elections = [second.begin for first, second in itertools.pairwise(led) if first.answer["leader"] != second.answer["leader"]]
     for gateway in None, *gateways:
         for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], is_quiet):
-            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= (QUIET_NOTICE_SECONDS if is_quiet else NOTICE_SECONDS)
+            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= limit
                       and not any(0 <= between(election, status.end) < NEW_LEADER_SECONDS for election in elections)]
             for first, second in itertools.pairwise(during):
                 fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)
