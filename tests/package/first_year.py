@@ -245,7 +245,7 @@ def each_host_is_upgraded_and_rebooted(team):
         with team.customers.gap("the database's host reboots") if host is database_host(team) else contextlib.nullcontext():
             enter(team.laptop, f"muster node reboot {host}")
         check(host.init() != boot, f"{host} has booted")
-    wait(lambda: any(re.search("release.*/shop/web.*failed", text) for text in team.alerts.texts()), "meanwhile, the team has heard of the broken release", 180)
+    wait(lambda: any(re.search(r"release 3 of the project shop \(web.*failed", text) for text in team.alerts.texts()), "meanwhile, the team has heard of the broken release", 180)
 
 
 def the_databases_host_is_retired(team):
