@@ -324,8 +324,12 @@ static void scan_directory(struct cli_scan *scan,
             is_local_data(scan, folder, e->path)) {
             continue;
         }
-        if (counted != NULL &&
-            (count == NULL || is_log_of_ignored_database(scan, counted, e->path)) &&
+        bool is_log = count != NULL && e->kind != VF_DIRECTORY &&
+                      is_log_of_ignored_database(scan, counted, e->path);
+        if (is_log) { /* an earlier deploy may have sent it, and it is not deleted */
+            (void)json_object_set_new_nocheck(scan->omitted, e->path, json_false());
+        }
+        if (counted != NULL && (count == NULL || is_log) &&
             !takes_unnamed(scan, folder, e)) {
             continue;
         }

@@ -453,6 +453,20 @@ def the_log_of_an_ignored_database_stays_with_it():
         has(texts(directory(c, "dir-")), {"README": "more rows", "travel-journal": "a text", "app.db-wal": "the service's rows"}, "a committed log stays here too")
 
 
+def a_log_that_was_sent_is_not_deleted():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./data:/data"))
+        put(r.dir, {"data/README": "rows", "data/app.db": "rows", "data/app.db-wal": "more rows"})
+        r.git("init")
+        r.git("add", "-A")
+        r.up()
+        r.git("rm", "--cached", "data/app.db")
+        r.write(".gitignore", "*.db\n")
+        r.up("app.db-wal")
+        has(texts(directory(c, "dir-")), {"README": "rows", "app.db": "rows", "app.db-wal": "more rows"}, "the service keeps its database and its log")
+
+
 def an_ignored_text_of_the_kind_both_is_sent():
     with Cluster() as c:
         r = Shop(c)
@@ -569,6 +583,7 @@ if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
         the_log_of_an_ignored_database_stays_with_it, an_ignored_file_that_began_empty_is_data, an_ignored_text_of_the_kind_both_is_sent,
+        a_log_that_was_sent_is_not_deleted,
         a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
