@@ -33,6 +33,7 @@ enum { FIRST_HOSTS = 8, FACTS_PATIENCE_MS = 10 * 1000 };
 
 struct image_search {
     const char *app, *image;
+    const char *node; /* NULL: any agent */
     enum search_stage stage;
     int host;
     uint64_t stuck_ms; /* since when no agent answers; 0: one does */
@@ -80,8 +81,9 @@ pursue_search(struct image_searches *w, struct image_search *q, const char **doi
     int status = CLI_DONE;
     while (status == CLI_DONE && q->stage != ASKED_ALL) {
         struct cli_reply reply;
-        json_auto_t *body = json_pack("{sssssbsi}", "app", q->app, "image", q->image,
-                                      "pull", q->stage == ASK_TO_PULL, "host", q->host);
+        json_auto_t *body =
+            json_pack("{sssssbsiss*}", "app", q->app, "image", q->image, "pull",
+                      q->stage == ASK_TO_PULL, "host", q->host, "node", q->node);
         status = cli_ask(w->line.s, "POST", "/muster/image-facts", body, &reply);
         bool is_stuck = (reply.status >= 502 && reply.status <= 504) ||
                         (q->host == 0 && strcmp(reply.refusal.s, PLUG_NO_AGENT) == 0);
@@ -265,20 +267,79 @@ static bool adopt_local_image(struct cmp_choice *c,
     return image != NULL;
 }
 
-/* An image from `docker build` or `docker load` on a host has no digest. Its ID in a
- * label makes a rebuild a change of the service. */
-static void
-label_image_id(struct cmp_apps *all, struct cmp_app *a, const struct image_search *q)
+static int search_one_image(struct cli_session *s, struct image_search q, json_t **out)
+{
+    struct cmp_run r = {0};
+    struct cmp_apps all = {.r = &r, .facts = json_array()};
+    struct image_searches w = {.all = &all, .v = &q, .count = 1};
+    cli_status_line_begin(&w.line, s, "The search for the image");
+    int status = cli_wait(&w.line, look_for_facts, &w);
+    cli_status_line_clear(&w.line);
+    cli_status_line_release(&w.line);
+    *out = q.facts != NULL ? json_deep_copy(q.facts)
+                           : json_pack("{sssb}", "unknown", q.why != NULL ? q.why : "",
+                                       "refused", q.is_refused);
+    json_decref(all.facts);
+    mu_arena_release(&r.arena);
+    return status;
+}
+
+/* Returns "" unless the image may come from `docker build` or `docker load`. containerd's
+ * store gives such an image its ID as a digest. */
+static const char *local_image_id(const struct cmp_app *a, const struct image_search *q)
+{
+    const char *id = cli_text(q->facts, "id"), *digest = cmp_digests_find(a, q->facts);
+    bool is_local = strchr(q->image, '@') == NULL &&
+                    (digest == NULL || strcmp(digest, id) == 0) &&
+                    !json_is_true(json_object_get(q->facts, "built"));
+    return is_local ? id : "";
+}
+
+/* Each host may have its own build, so the one that runs the service decides. Returns ""
+ * if it does not respond. */
+static const char *confirm_image_id(struct cmp_choice *c,
+                                    struct cmp_apps *all,
+                                    const struct cmp_app *a,
+                                    const struct image_search *q)
+{
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
+    const char *node =
+        cli_text(json_array_get(json_object_get(app, "tasks"), 0), "slaveId");
+    if (node[0] == '\0') {
+        return cli_text(q->facts, "id");
+    }
+    json_auto_t *facts = NULL;
+    const struct image_search own = {.app = q->app,
+                                     .image = q->image,
+                                     .node = node,
+                                     .never_pulls = true,
+                                     .is_optional = true};
+    c->status = search_one_image(c->s, own, &facts);
+    return mu_arena_strdup(&all->r->arena, cli_text(facts, "id"));
+}
+
+/* An image without a digest cannot be pinned. Its ID in a label makes a rebuild a change
+ * of the service. */
+static void label_image_id(struct cmp_choice *c,
+                           struct cmp_apps *all,
+                           struct cmp_app *a,
+                           const struct image_search *q)
 {
     bool has_new_name = !is_stored_image(all, a, cmp_image_name(a));
-    const json_t *stored = json_object_get(cmp_stored(all, a), "labels");
-    const char *id = has_new_name ? "" : cli_text(stored, LABEL_IMAGE_ID);
-    bool is_local = strchr(q->image, '@') == NULL &&
-                    cli_text(q->facts, "id")[0] != '\0' &&
-                    cmp_digests_find(a, q->facts) == NULL &&
-                    !json_is_true(json_object_get(q->facts, "built"));
-    if (is_local && cmp_rides_along(all, a, has_new_name || id[0] != '\0')) {
-        id = cli_text(q->facts, "id");
+    const json_t *labels = json_object_get(cmp_stored(all, a), "labels");
+    const char *id = has_new_name ? "" : cli_text(labels, LABEL_IMAGE_ID);
+    const char *found = local_image_id(a, q);
+    if (id[0] == '\0') {
+        id = found[0] != '\0' && cmp_rides_along(all, a, has_new_name) ? found : "";
+    } else if (found[0] != '\0' && strcmp(found, id) != 0 && !cmp_is_withheld(all, a)) {
+        found = confirm_image_id(c, all, a, q);
+        if (found[0] != '\0' && strcmp(found, id) != 0) {
+            id = found;
+            (void)json_array_append_new(all->out->corrections,
+                                        json_pack("{s:s, s:s++}", "id", a->id, "text",
+                                                  "The host has another image '",
+                                                  q->image, "'."));
+        }
     }
     if (id[0] != '\0') {
         cmp_json_set(json_object_get(a->json, "labels"), LABEL_IMAGE_ID, json_string(id));
@@ -298,7 +359,7 @@ static void take_search_result(struct cmp_choice *c,
     }
     cmp_digests_adopt(all, a, q->facts);
     if (!a->is_job) {
-        label_image_id(all, a, q);
+        label_image_id(c, all, a, q);
     }
     if (!all->is_private) {
         a->volume_facts = q->facts;
@@ -359,23 +420,6 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     if (c->status == CLI_DONE && all->is_private) {
         report_misfits(c->s, all, of_app);
     }
-}
-
-static int search_one_image(struct cli_session *s, struct image_search q, json_t **out)
-{
-    struct cmp_run r = {0};
-    struct cmp_apps all = {.r = &r, .facts = json_array()};
-    struct image_searches w = {.all = &all, .v = &q, .count = 1};
-    cli_status_line_begin(&w.line, s, "The search for the image");
-    int status = cli_wait(&w.line, look_for_facts, &w);
-    cli_status_line_clear(&w.line);
-    cli_status_line_release(&w.line);
-    *out = q.facts != NULL ? json_deep_copy(q.facts)
-                           : json_pack("{sssb}", "unknown", q.why != NULL ? q.why : "",
-                                       "refused", q.is_refused);
-    json_decref(all.facts);
-    mu_arena_release(&r.arena);
-    return status;
 }
 
 int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, json_t **out)

@@ -292,6 +292,13 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         before = p.ids("web")
         p("up", "--wait")
         check((p.ids("web"), p.ids("other")) == (before, other), "nothing else restarts")
+        p.change(web={**web, "cap_add": ["SYS_NICE"]})
+        p("up", "--wait", who="admin")
+        before = p.ids("web")
+        build("mighty")
+        said = p("up", "--wait").stderr
+        check("another image" in said and p.ids("web") == before, "a deployer leaves an administrator's service as it is", said)
+        p("down", "--remove-project", who="admin")
 
 
 def up_after_down_names_the_volume_that_hides_a_new_image():
