@@ -291,7 +291,7 @@ static void note_rollback(struct summary *s, const struct mst_app_facts *f)
     enum { SHOWN_MS = 60 * 60 * 1000 };
     const struct mu_app *app = f->row->app;
     const struct mu_release_failure *failure = f->row->release_failure;
-    if (failure == NULL || failure->rollback_id == NULL ||
+    if (s->findings != NULL || failure == NULL || failure->rollback_id == NULL ||
         f->now_ms - failure->wall_ms >= SHOWN_MS || s->notes.count >= NAMES_MAX) {
         return;
     }
