@@ -18,12 +18,11 @@
 #include "cli/images/pulls.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "containers/compose_labels.h"
 #include "containers/images/codec_credentials.h"
 #include "containers/images/pins.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
-
-#define LABEL_IMAGE_ID "MUSTER_COMPOSE_IMAGE_ID"
 
 /* A search asks the first hosts for their copy, and then lets one host pull. If that
  * fails, the image may have been loaded on one of the other hosts. */
@@ -327,7 +326,7 @@ static void label_image_id(struct cmp_choice *c,
 {
     bool has_new_name = !is_stored_image(all, a, cmp_image_name(a));
     const json_t *labels = json_object_get(cmp_stored(all, a), "labels");
-    const char *id = has_new_name ? "" : cli_text(labels, LABEL_IMAGE_ID);
+    const char *id = has_new_name ? "" : cli_text(labels, PLUG_LABEL_IMAGE_ID);
     const char *found = local_image_id(a, q);
     if (id[0] == '\0') {
         id = found[0] != '\0' && cmp_rides_along(all, a, has_new_name) ? found : "";
@@ -342,7 +341,8 @@ static void label_image_id(struct cmp_choice *c,
         }
     }
     if (id[0] != '\0') {
-        cmp_json_set(json_object_get(a->json, "labels"), LABEL_IMAGE_ID, json_string(id));
+        cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_IMAGE_ID,
+                     json_string(id));
     }
 }
 

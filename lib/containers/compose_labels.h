@@ -13,5 +13,8 @@
 /* The first app id of a renamed service, from which its host names are derived. Agents
  * before 0.5.0 ignore it. */
 #define PLUG_LABEL_FIRST_ID "MUSTER_COMPOSE_FIRST_ID"
+/* The ID of an image that has no digest. Agents ignore it, but a change restarts the
+ * task. */
+#define PLUG_LABEL_IMAGE_ID "MUSTER_COMPOSE_IMAGE_ID"
 
 #endif

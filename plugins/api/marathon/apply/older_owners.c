@@ -6,6 +6,8 @@
 #include "apps/compose/conventions.h"
 #include "apps/compose_service.h"
 #include "containers/compose_labels.h"
+#include "containers/images/pins.h"
+#include "domain/texts.h"
 #include "endpoints/lookup.h"
 #include "kit/alloc.h"
 #include "requests/task_users.h"
@@ -21,6 +23,15 @@ static void inherit_name_labels(struct mu_app *app, const struct mu_app *stored)
         if (is_newer && mu_pairs_get(&app->labels, key) == NULL) {
             mu_pairs_add(&app->labels, key, stored->labels.v[i].value);
         }
+    }
+}
+
+static void inherit_image_id(struct mu_app *app, const struct mu_app *stored)
+{
+    const char *id = mu_pairs_get(&stored->labels, PLUG_LABEL_IMAGE_ID);
+    if (id != NULL && mu_pairs_get(&app->labels, PLUG_LABEL_IMAGE_ID) == NULL &&
+        texts_equal(plug_image_at(app, 0).name, plug_image_at(stored, 0).name)) {
+        mu_pairs_add(&app->labels, PLUG_LABEL_IMAGE_ID, id);
     }
 }
 
@@ -83,6 +94,7 @@ int mrt_older_owners_complete(struct mrt_plan *p, const struct plug_viewer *v)
         if (stored == NULL) {
             continue;
         }
+        inherit_image_id(app, stored);
         if (p->is_from_older_cli) {
             inherit_name_labels(app, stored);
             rc = check_renamed_volumes(p, v, &p->batch.apps[i], stored);

@@ -1,5 +1,6 @@
 /* A CLI before 0.5.0 knows neither the labels that record renames, nor that a retired
- * owner needs no network (apps/applying/owners.h). Its `apply` must not undo either. */
+ * owner needs no network (apps/applying/owners.h). One before 0.6.0 does not know the
+ * label with an image's ID. Their `apply` must not undo these. */
 #ifndef MRT_OLDER_OWNERS_H
 #define MRT_OLDER_OWNERS_H
 
