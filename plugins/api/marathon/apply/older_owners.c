@@ -9,6 +9,7 @@
 #include "containers/images/pins.h"
 #include "endpoints/lookup.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
 #include "requests/task_users.h"
 
 static void inherit_name_labels(struct mu_app *app, const struct mu_app *stored)
@@ -28,9 +29,8 @@ static void inherit_name_labels(struct mu_app *app, const struct mu_app *stored)
 static void inherit_image_id(struct mu_app *app, const struct mu_app *stored)
 {
     const char *id = mu_pairs_get(&stored->labels, PLUG_LABEL_IMAGE_ID);
-    const char *name = plug_image_at(app, 0).name, *old = plug_image_at(stored, 0).name;
     if (id != NULL && mu_pairs_get(&app->labels, PLUG_LABEL_IMAGE_ID) == NULL &&
-        name != NULL && old != NULL && strcmp(name, old) == 0) {
+        plug_same_text(plug_image_at(app, 0).name, plug_image_at(stored, 0).name)) {
         mu_pairs_add(&app->labels, PLUG_LABEL_IMAGE_ID, id);
     }
 }
