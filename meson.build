@@ -86,6 +86,11 @@ plugin_link_args = ['-Wl,-z,now', '-Wl,-z,relro', '-Wl,--exclude-libs,ALL']
 if not sanitizing
     plugin_link_args += '-Wl,-z,defs'
 endif
+# The loader reads a plugin's whole relocation table, so the table stays in memory. glibc 2.36 and later can load a packed table.
+# Some versions of mold write one that glibc rejects.
+if cc.get_linker_id() == 'ld.bfd' and cc.has_header_symbol('elf.h', 'DT_RELR')
+    plugin_link_args += cc.get_supported_link_arguments('-Wl,-z,pack-relative-relocs')
+endif
 
 dep_jansson = dependency('jansson', version: '>= 2.14')
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.5') # for the command line
