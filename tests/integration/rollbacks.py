@@ -128,6 +128,16 @@ def an_undone_release_says_what_went_back(c, user):
     wait(lambda: c.read_sandbox(c.wait_running("web", 1)[0]["id"], "stdout") == "old", "the task has the old value")
 
 
+def the_status_counts_the_rollbacks_that_it_does_not_name(c, user):
+    for number in range(4):
+        check("in all" not in user.run("status").stdout, "three rollbacks need no count")
+        put(c, f"web{number}", "1", {"instances": 1, "release": {"watchSeconds": 0}})
+        user.error("app", "set", f"web{number}", "cmd=exit 1", "release.watchSeconds=600", code=1)
+        c.wait_quiet()
+    said = user.run("status").stdout
+    check(said.count("and was rolled back") == 3 and "4 apps in all were rolled back" in said, "the fourth is counted", said)
+
+
 def the_way_back_outlasts_scalings(c, user):
     """No host fits these definitions, so that the scalings start no process."""
     for version in "1", "2", "3":
@@ -180,4 +190,5 @@ def in_a_cluster(test):
 
 if __name__ == "__main__":
     cluster.main(*map(in_a_cluster, (the_command_keeps_what_protects_an_app, a_change_of_protection_is_skipped_and_marathon_undoes_it, an_undone_release_says_what_went_back,
-                                     a_domain_that_returns_gets_the_password, the_way_back_outlasts_scalings, only_the_jobs_of_a_release_get_its_version)))
+                                     a_domain_that_returns_gets_the_password, the_way_back_outlasts_scalings, only_the_jobs_of_a_release_get_its_version,
+                                     the_status_counts_the_rollbacks_that_it_does_not_name)))

@@ -96,7 +96,7 @@ struct summary {
     struct mst_findings *findings;
     struct mu_strings *postponed; /* gets the ids of the apps; NULL: judge them at once */
     struct mst_cluster *cluster;
-    uint32_t apps, wanted, running, surplus, unknown, deployments, tasks;
+    uint32_t apps, wanted, running, surplus, unknown, deployments, tasks, rollbacks;
     struct trouble by_status[MST_SUSPENDED + 1];
     bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
@@ -292,13 +292,24 @@ static void note_rollback(struct summary *s, const struct mst_app_facts *f)
     const struct mu_app *app = f->row->app;
     const struct mu_release_failure *failure = f->row->release_failure;
     if (s->findings != NULL || failure == NULL || failure->rollback_id == NULL ||
-        f->now_ms - failure->wall_ms >= SHOWN_MS || s->notes.count >= NAMES_MAX) {
+        f->now_ms - failure->wall_ms >= SHOWN_MS || s->rollbacks++ >= NAMES_MAX) {
         return;
     }
     mu_auto_free char *text = plug_format(
         "a release of %s failed in the last hour, and was rolled back. See '%s'",
         plug_app_title(app).s, plug_app_command(app, "why", app->id + 1).s);
     mu_strings_add(&s->notes, text);
+}
+
+static void note_unnamed_rollbacks(struct summary *s)
+{
+    if (s->rollbacks > NAMES_MAX) {
+        mu_auto_free char *text = plug_format(
+            "%" PRIu32
+            " apps in all were rolled back in the last hour. See 'muster history'",
+            s->rollbacks);
+        mu_strings_add(&s->notes, text);
+    }
 }
 
 static void on_app(void *arg, const void *row)
@@ -942,6 +953,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     mst_exposure_advise(&s.viewer, &s.advice);
     mst_plugins_advise(m, &s.advice);
     write_remarks(&o.w, "advice", &s.advice);
+    note_unnamed_rollbacks(&s);
     mst_outages_add_causes(s.outages, &s.causes);
     mst_causes_write(&s.causes, &o.w, &s.notes);
     write_remarks(&o.w, "notes", &s.notes);
