@@ -950,7 +950,7 @@ static void place_read_only_directory(struct path_plan *p, struct local_path *pa
         cli_integer(p->stored, path->key) == PATH_FILES) {
         cmp_error(p->r, path->at,
                   "'%s' is missing or empty, and the service would lose its files. Bring "
-                  "them back, or remove the mount.",
+                  "them back, or remove the mount. To empty it, leave a .gitkeep in it.",
                   path->key);
     }
     if (cmp_path_file_count(path) == 0 && !path->is_exact) {

@@ -243,6 +243,8 @@ def folders_keep_their_kind():
         p.release(a=["./conf:/c:ro", "../outside:/o:ro"])
         shutil.rmtree(p.folder / "conf")
         p.refuses("missing or empty", a=["./conf:/c:ro"])
+        p.put("conf/.gitkeep")
+        p.release(a=["./conf:/c:ro"])
         (p.folder / "link").symlink_to("../outside")
         for mount in "./link:/l", "./link:/l:ro", "./link/a:/a:ro":
             p.refuses("through a link", a=[mount])
