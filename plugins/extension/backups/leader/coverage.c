@@ -205,8 +205,8 @@ static const char *remark_on_unused(const struct bk_restore *r)
         if (json_integer_value(bytes) > 0 &&
             bk_find(r->volumes, VOLUME.name, name) == NULL) {
             bk_remark(r->record,
-                      "the backup's volume '%s' is not restored, because the app has "
-                      "none of that name",
+                      "the backup's volume '%s' is not restored into this app, which "
+                      "has none of that name",
                       name);
             unused = name;
         }
