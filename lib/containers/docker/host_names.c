@@ -107,6 +107,22 @@ static uint64_t choose_number(const struct dkr_name_holders *holders,
     return number;
 }
 
+struct dkr_host_name dkr_host_name_of_id(const char *container_id)
+{
+    struct dkr_host_name name = {0};
+    size_t len = 0;
+    for (const char *at = container_id; *at != '\0' && len < NAME_DIGITS; at++) {
+        if (*at != '-') {
+            name.s[len++] = *at;
+        }
+    }
+    /* gethostbyname() takes a name without letters for an address, and fails. */
+    if (name.s[strspn(name.s, "0123456789")] == '\0') {
+        name.s[0] = 'a';
+    }
+    return name;
+}
+
 struct dkr_host_name dkr_host_names_choose(const struct dkr_name_holders *holders,
                                            const struct mu_task_info *task)
 {

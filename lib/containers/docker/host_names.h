@@ -33,6 +33,8 @@ bool dkr_host_name_is_held(const struct mu_task_info *holder,
                            const struct mu_task_info *task,
                            const char *name);
 
+/* The name that an engine would give: the first hexadecimal digits of the id. */
+struct dkr_host_name dkr_host_name_of_id(const char *container_id);
 /* The name for a new container of the task. */
 struct dkr_host_name dkr_host_names_choose(const struct dkr_name_holders *holders,
                                            const struct mu_task_info *task);

@@ -1,6 +1,7 @@
 /* Value syntax of the docker command line. */
 #include "docker_kit.h"
 
+#include "containers/docker/host_names.h"
 #include "containers/docker/values.h"
 #include "containers/stop_plan.h"
 
@@ -149,6 +150,12 @@ static void signals_have_names_and_numbers(void **state)
     }
 }
 
+static void a_default_host_name_has_a_letter(void **state)
+{
+    assert_string_equal(dkr_host_name_of_id("12345678-901f-4abc").s, "12345678901f");
+    assert_string_equal(dkr_host_name_of_id("12345678-9012-4abc").s, "a23456789012");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +165,7 @@ int main(void)
         cmocka_unit_test(booleans_are_parsed_as_docker_parses_them),
         cmocka_unit_test(signals_have_names_and_numbers),
         cmocka_unit_test(ports_are_single_or_a_range_with_a_protocol),
+        cmocka_unit_test(a_default_host_name_has_a_letter),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

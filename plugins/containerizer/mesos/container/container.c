@@ -78,19 +78,6 @@ any_holds_name(const void *instance, const struct mu_task_info *task, const char
     return false;
 }
 
-/* Docker's default is the first 12 digits of its id for the container. */
-static struct dkr_host_name default_host_name(const struct mu_container_id *id)
-{
-    struct dkr_host_name name = {0};
-    size_t len = 0;
-    for (const char *at = id->s; *at != '\0' && len < sizeof(name.s) - 1; at++) {
-        if (*at != '-') {
-            name.s[len++] = *at;
-        }
-    }
-    return name;
-}
-
 int nat_container_describe(struct nat_container *c,
                            const struct mu_container_spec *spec,
                            struct mu_error *err)
@@ -98,7 +85,7 @@ int nat_container_describe(struct nat_container *c,
     const struct dkr_name_holders holders = {any_holds_name, c->n};
     struct dkr_host_name name = dkr_host_names_choose(&holders, spec->task);
     if (name.s[0] == '\0') {
-        name = default_host_name(&c->id);
+        name = dkr_host_name_of_id(c->id.s);
     }
     int rc = nat_docker_create(c->n, spec, name.s, &c->docker, err);
     if (rc == 0) {
