@@ -2,6 +2,6 @@ IS_RECORDED = False
 
 
 def run(p):
-    p.avoid_engine("(cgroup|log-driver)", r"(cgroup|logging|blkio_config): .*", "")
+    p.avoid_engine("(cgroup|log-driver)", r"(cgroup|logging|blkio_config|oom_kill_disable): .*", "")
     p.up()
     p.wait_ready()
