@@ -152,6 +152,7 @@ static void signals_have_names_and_numbers(void **state)
 
 static void a_default_host_name_has_a_letter(void **state)
 {
+    (void)state;
     assert_string_equal(dkr_host_name_of_id("12345678-901f-4abc").s, "12345678901f");
     assert_string_equal(dkr_host_name_of_id("12345678-9012-4abc").s, "a23456789012");
 }
