@@ -203,6 +203,27 @@ static void a_start_that_is_refused_removes_the_container_first(void **state)
     assert_null(effect(&s, DKR_FX_EXITED));
 }
 
+static void a_stuck_removal_holds_back_only_a_launch_that_may_have_run(void **state)
+{
+    struct story s;
+    (void)state;
+    begin(&s);
+    step(&s, yes(NULL));
+    step(&s, refused(500, "no root file system"));
+    step(&s, refused(500, "device or resource busy"));
+    assert_string_equal(the(&s, DKR_FX_LAUNCHED)->text, "no root file system");
+    step(&s, plain(DKR_EV_TIMER));
+    expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
+
+    begin(&s);
+    step(&s, yes(NULL));
+    step(&s, no_answer(DKR_UNKNOWN));
+    step(&s, plain(DKR_EV_DESTROY));
+    expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
+    step(&s, refused(500, "cannot kill the container"));
+    assert_null(effect(&s, DKR_FX_LAUNCHED));
+}
+
 static void destroy_after_an_unanswered_create_finds_the_container_by_name(void **state)
 {
     struct story s;
@@ -662,6 +683,7 @@ int main(void)
             create_is_retried_if_the_name_is_in_use_but_no_container_is_found),
         cmocka_unit_test(a_foreign_container_with_the_same_name_is_not_removed),
         cmocka_unit_test(a_start_that_is_refused_removes_the_container_first),
+        cmocka_unit_test(a_stuck_removal_holds_back_only_a_launch_that_may_have_run),
         cmocka_unit_test(destroy_after_an_unanswered_create_finds_the_container_by_name),
         cmocka_unit_test(
             a_start_without_an_answer_is_not_repeated_if_the_container_has_run),

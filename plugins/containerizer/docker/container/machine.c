@@ -427,6 +427,7 @@ in_start(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
     } else if (ev->type == DKR_EV_ANSWER && is_no_answer(ev)) {
         retry_or_fail(m, out, ev);
     } else if (ev->type == DKR_EV_ANSWER) {
+        m->was_start_refused = true;
         fail(m, out, MU_E_PLUGIN, ev->text);
     }
 }
@@ -677,8 +678,12 @@ static void removal_trouble(struct dkr_machine *m,
         (void)dkr_fx_emit(out, DKR_FX_KILL_PID);
         m->pid_killed = true;
     }
-    if (m->attempts >= GIVE_UP_ATTEMPTS) {
+    /* A container that never ran cannot harm its replacement, so that need not wait. An
+     * engine that exits during a start can leave a mount that blocks the removal. */
+    if (m->attempts >= GIVE_UP_ATTEMPTS || m->was_start_refused) {
         dkr_fx_launched(m, out, m->fail_status < 0 ? m->fail_status : -ECANCELED);
+    }
+    if (m->attempts >= GIVE_UP_ATTEMPTS) {
         /* The agent's recovery ends only when the agent has a result for each container.
          * So report this container now, or it would block the recovery. */
         if (m->owes_recovered) {

@@ -142,6 +142,7 @@ struct dkr_machine {
     /* The engine got the request to start the container, but did not answer. */
     bool is_start_unsure;
     unsigned unsure_starts;
+    bool was_start_refused;
     /* The engine has confirmed a start. After a restart of the agent, this fact comes
      * from the agent's journal or from the engine. */
     bool was_launched;
