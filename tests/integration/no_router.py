@@ -156,6 +156,12 @@ def a_network_of_the_operator_opens_nothing():
             with contextlib.suppress(OSError), h.outside.dial("tcp", address, 8000, 1):
                 return True
         wait(is_reached, "a machine with a route reaches the container")
+        # Two simultaneous writes to ip_forward can leave this state.
+        for link in "default", "eth0", "routed", "lo":
+            h.setting(f"conf/{link}/forwarding", "0")
+        wait(lambda: h.setting("conf/lo/forwarding") == "1" and is_reached(), "the agent completes forwarding that reached no link")
+        check(h.setting("conf/default/forwarding") == "1", "later links forward too")
+        h.expect_closed()
         h.setting("conf/lo/tag", "1")
         wait(lambda: passes_ipv6(h, 0.2), "without the guard, the host routes")
         for name in "flat", "routed":

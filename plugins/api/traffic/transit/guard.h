@@ -14,7 +14,8 @@
  * after an error too. */
 int trf_guard_begin(const struct plug_transit_cause *cause, struct mu_error *err);
 void trf_guard_end(void); /* does not block */
-/* Put back what is missing, or take the guard away if forwarding is off. */
+/* Put back what is missing, or take the guard away if forwarding is off. This also
+ * completes forwarding that the kernel has switched on for no link. */
 int trf_guard_keep(struct mu_error *err);
 /* The private network of version 0.3.0 has switched forwarding on. */
 int trf_guard_adopt(struct mu_error *err);
