@@ -427,7 +427,8 @@ in_start(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
     } else if (ev->type == DKR_EV_ANSWER && is_no_answer(ev)) {
         retry_or_fail(m, out, ev);
     } else if (ev->type == DKR_EV_ANSWER) {
-        m->was_start_refused = true;
+        /* Only the engine knows that an earlier, unanswered start has failed too. */
+        m->was_start_refused = ev->http_status != 0;
         fail(m, out, MU_E_PLUGIN, ev->text);
     }
 }
