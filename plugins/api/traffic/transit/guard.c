@@ -1,17 +1,14 @@
 #include "transit/guard.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "kit/alloc.h"
 #include "transit/barriers.h"
 #include "transit/sides.h"
 #include "transit/sysctl.h"
 
 #define GUARD_MEMORY "ipv4/conf/lo/tag"
 #define IPV6_FORWARDING "ipv6/conf/all/forwarding"
-#define LOOPBACK_FORWARDING "ipv4/conf/lo/forwarding"
 
 /* The memory is MEMORY_MAGIC with the bits of enum trf_barrier and FOR_PRIVATE. Any other
  * number but 0 is the operator's, and lifts the guard. */
@@ -99,29 +96,19 @@ void trf_guard_end(void)
     guard_holders--;
 }
 
-static int forward_on(const char *link)
-{
-    mu_auto_free char *name = plug_format("ipv4/conf/%s/forwarding", link);
-    int rc = trf_sysctl_set(name, 1);
-    return rc == -ENOENT ? 0 : rc; /* the link has gone, or has no IPv4 */
-}
-
 /* If two programs write ip_forward at once, Linux can store the value without passing it
- * on to the links. The loopback link shows that state, so it is repaired last. */
+ * on to the links. Only a change of the value passes it on. */
 static int complete_forwarding(struct mu_error *err)
 {
     /* In this order, an operator who switches forwarding off causes no repair. */
-    if (trf_sysctl_get(LOOPBACK_FORWARDING) != 0 || trf_sysctl_get(TRF_FORWARDING) <= 0) {
+    bool is_incomplete = trf_sysctl_get("ipv4/conf/lo/forwarding") == 0 &&
+                         trf_sysctl_get("ipv4/conf/default/forwarding") == 0 &&
+                         trf_sysctl_get(TRF_FORWARDING) > 0;
+    if (!is_incomplete) {
         return 0;
     }
-    struct trf_links links = {0};
-    int rc = forward_on("default");
-    rc = rc < 0 ? rc : trf_links_read(&links);
-    for (size_t i = 0; rc == 0 && i < links.count; i++) {
-        rc = strcmp(links.v[i].name, "lo") != 0 ? forward_on(links.v[i].name) : 0;
-    }
-    free(links.v);
-    rc = rc < 0 ? rc : forward_on("lo");
+    int rc = trf_sysctl_set(TRF_FORWARDING, 0);
+    rc = rc < 0 ? rc : trf_sysctl_set(TRF_FORWARDING, 1);
     return rc < 0 ? refuse_setting(rc, err) : 0;
 }
 
@@ -138,7 +125,7 @@ static int settle_guard(int ended_bits, struct mu_error *err)
         after &= ~TRF_BARRIER_IPV6;
     }
     int rc = move_guard(before, after, err);
-    if (rc == 0 && (after & TRF_BARRIER_IPV4) != 0) {
+    if (rc == 0 && guard_holders == 0 && (after & TRF_BARRIER_IPV4) != 0) {
         rc = complete_forwarding(err);
     }
     pthread_mutex_unlock(&guard_lock);
