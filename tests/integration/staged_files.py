@@ -170,9 +170,8 @@ def a_directory_that_only_a_job_mounts_goes_back():
         check(stored() == "second", "a good release keeps its file", stored())
         r.run("app rollback shop", 0)
         wait(lambda: stored() == "first", "a manual rollback restores the file", every=0.1)
-        r.run("compose run --rm -T job", 1, "--no-build")
-        r.run("compose run --rm -T --no-build job", 0, "first")
-        check(stored() == "first", "a run leaves the files of a deployed job alone", stored())
+        r.run("compose run --rm -T job", 0, "second")
+        check(stored() == "second", "the files of a run stay", stored())
 
 
 def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
