@@ -31,6 +31,7 @@
  *   0.13 containerizers that run the type DOCKER without an engine; abilities() of
  *        containerizers; compose.h; the hazard behind a refusal
  *        the options of a command for images, rollbacks and dependents
+ *        is_stopping of an app's tasks
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

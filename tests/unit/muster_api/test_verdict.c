@@ -435,6 +435,15 @@ static void a_failing_site_names_the_trouble_of_its_dependency(void **state)
         mst_put_outage(&o, &text);
         assert_non_null(strstr(mu_buf_str(&text), cases[i].end));
     }
+    struct mst_crowd db = {.running = 2, .stopping = 1};
+    assert_int_equal(mst_need_of(&w.row, &db, NOW), MST_NEED_MET);
+    db.stopping = 2;
+    MU_AUTO_BUF(text, 4096);
+    mst_put_outage(&(struct mst_outage_facts){.app = &w.facts,
+                                              .need = mst_need_of(&w.row, &db, NOW),
+                                              .needed_app = "/db"},
+                   &text);
+    assert_non_null(strstr(mu_buf_str(&text), "on /db, which is being stopped"));
     assert_int_equal(mst_need_of(&w.row, NULL, NOW), MST_NEED_NOT_RUNNING);
     w.row.ended = 1;
     assert_int_equal(mst_need_of(&w.row, NULL, NOW), MST_NEED_MET);

@@ -527,6 +527,8 @@ struct mu_app_task_row {
      * Its fitness (traffic.h) does not show this. MU_EV_INSTANCE_CHANGED reports a
      * change. */
     bool awaits_ports;
+    /* Since 0.13. The scheduler stops the task, so it gets no new connections. */
+    bool is_stopping;
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */

@@ -299,6 +299,7 @@ static void count_task(struct mst_cluster *c,
     case MU_TASK_RUNNING:
         crowd->running++;
         crowd->serving += mst_may_serve(t);
+        crowd->stopping += t->is_stopping;
         crowd->undecided += t->role_check == MU_ROLE_CHECK_UNKNOWN;
         crowd->just_started += c->now_ms - t->started_ms < MST_JUST_STARTED_MS;
         if (mst_failed_check(t) != NULL) {

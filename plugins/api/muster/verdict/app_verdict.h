@@ -77,8 +77,8 @@ struct mst_crowd {
     struct {
         uint32_t staged, running, healthy, unhealthy;
     } doubted;
-    uint32_t running;               /* without those */
-    uint32_t just_started, serving; /* of `running` */
+    uint32_t running;                         /* without those */
+    uint32_t just_started, serving, stopping; /* of `running` */
     /* The results of the app's first role check. */
     struct mst_example primaries;
     uint32_t standbys;

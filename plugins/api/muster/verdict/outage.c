@@ -106,6 +106,9 @@ mst_need_of(const struct mu_app_row *row, const struct mst_crowd *crowd, int64_t
     if (crowd->running == 0) {
         return crowd->away.count > 0 ? MST_NEED_AWAY : MST_NEED_NOT_RUNNING;
     }
+    if (crowd->stopping == crowd->running) {
+        return MST_NEED_STOPPING;
+    }
     if (lacks_primary(crowd)) {
         return MST_NEED_NO_PRIMARY;
     }
@@ -298,6 +301,7 @@ static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf 
         [MST_NEED_JUST_STARTED] = "has just started",
         [MST_NEED_NOT_HEALTHY] = "has no healthy instance",
         [MST_NEED_NO_PRIMARY] = "has no primary",
+        [MST_NEED_STOPPING] = "is being stopped",
         [MST_NEED_NOT_RUNNING] = "has no running instance"};
     if (o->need != MST_NEED_MET) {
         (void)mu_buf_printf(out, ". It depends on %s, which %s",

@@ -108,6 +108,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
         .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
         .is_unknown = tally_is_unknown(t),
         .is_replaced = t->inactive,
+        .is_stopping = t->kill != KILL_NONE,
         .id = t->id,
         .app_id = t->app->id,
         .agent_id = t->agent->id.s,
