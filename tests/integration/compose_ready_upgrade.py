@@ -29,7 +29,7 @@ def ports_count_in_a_mixed_cluster():
         p.up()
         with visitors([80, 8080], "one"):
             change(master, cluster.MUSTER)
-            wait(lambda: "the open ports of a service have changed" in master.log.read_text(), "the old agent probes the running instance")
+            wait(lambda: "have changed app=/ready/web count=2" in master.log.read_text(), "the old agent has probed both ports of the running instance")
         a_listener_on_loopback_fails_the_release(p, "one")
         c.wait_quiet()
         write(p, "two")
