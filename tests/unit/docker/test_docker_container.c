@@ -229,6 +229,13 @@ static void a_stuck_removal_holds_back_only_a_launch_that_may_have_run(void **st
     expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
     step(&s, no_answer(DKR_UNKNOWN));
     assert_null(effect(&s, DKR_FX_LAUNCHED));
+
+    begin(&s);
+    step(&s, yes(NULL));
+    step(&s, refused(504, "Gateway Timeout"));
+    expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
+    step(&s, refused(504, "Gateway Timeout"));
+    assert_null(effect(&s, DKR_FX_LAUNCHED));
 }
 
 static void destroy_after_an_unanswered_create_finds_the_container_by_name(void **state)

@@ -427,8 +427,9 @@ in_start(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
     } else if (ev->type == DKR_EV_ANSWER && is_no_answer(ev)) {
         retry_or_fail(m, out, ev);
     } else if (ev->type == DKR_EV_ANSWER) {
-        /* Only the engine knows that an earlier, unanswered start has failed too. */
-        m->was_start_refused = ev->http_status != 0;
+        /* Only the engine knows that the container has not started. A status above 500
+         * may come from a proxy that has passed the request on. */
+        m->was_start_refused = ev->http_status != 0 && ev->http_status <= 500;
         fail(m, out, MU_E_PLUGIN, ev->text);
     }
 }
