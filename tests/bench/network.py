@@ -116,8 +116,8 @@ def between_hosts(table, quick):
         c.wait_quiet()
         c.wait_hosts()
         far = [c.place(f"/far/a{n}") for n in (1, 2)]
-        tunnel = c.get("/muster/network")["hosts"][0]["tunnel"]
         bare, routed = tunnel_by_hand(c)
+        tunnel = "kernel" if "wireguard" in output(bare[0], "ip", "-details", "link", "show", f"{BY_HAND}0") else "wireguard-go"
         compare(table, "between hosts", far, routed, f"namespaces behind a tunnel made by hand ({tunnel})", quick)
         compare(table, "between hosts, beside the tunnel alone", far, bare, "from host to host", quick)
 
