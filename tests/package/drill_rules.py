@@ -10,7 +10,7 @@ HUNG_DISK_SECONDS = 27  # a host writes every 5 s, and reports a write that has 
 # The next limits are for a quiet site.
 HANG_SECONDS = 60  # a gateway needs five waiting requests to see a hang
 NOTICE_FAILURES, QUIET_NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
-NEW_LEADER_SECONDS = 10  # it knows no failed request until the hosts have reported twice
+REPORT_SECONDS = 5  # a new leader knows no failed request until the hosts have reported. At a quiet site, it needs two reports
 RECOVERED_ORDERS, PATIENCE_SECONDS = 40, 10
 BROKEN_SHARE, REFUSED_ORDERS = 0.1, 5
 # `answer` is that of `muster status --json`, or None if the command has failed.
@@ -130,12 +130,13 @@ def judge_statuses(orders, statuses, causes, between, is_quiet=False, at_least=0
     """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
     gateways = sorted({order.gateway for order in orders if order.gateway})
     limit = max(QUIET_NOTICE_SECONDS if is_quiet else NOTICE_SECONDS, at_least)
-    led = [status for status in statuses if is_quiet and "leader" in (status.answer or {})]
+    unaware = REPORT_SECONDS * (2 if is_quiet else 1)
+    led = [status for status in statuses if "leader" in (status.answer or {})]
     elections = [second.begin for first, second in itertools.pairwise(led) if first.answer["leader"] != second.answer["leader"]]
     for gateway in None, *gateways:
         for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], is_quiet):
             during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= limit
-                      and not any(0 <= between(election, status.end) < NEW_LEADER_SECONDS for election in elections)]
+                      and not any(0 <= between(election, status.end) < unaware for election in elections)]
             for first, second in itertools.pairwise(during):
                 fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)
                 if fault:

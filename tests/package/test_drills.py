@@ -87,6 +87,14 @@ class Statuses(unittest.TestCase):
         self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not respond"]), "")
         self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
 
+    def test_a_new_leader_gets_the_time_of_one_report(self):
+        def judge(silent):
+            statuses = [rules.Status(second, second + 0.5, {"leader": second >= 40, "problems": [] if second in silent else ["/shop/web is down"]}) for second in range(0, 99, 2)]
+            return rules.judge_statuses(orders(range(10, 90), 503), statuses, [], lambda begin, end: end - begin)
+        self.assertEqual(judge(range(40, 46)), [])
+        self.assertNotEqual(judge(range(40, 50)), [])
+        self.assertNotEqual(judge(range(34, 38)), [])
+
     def test_at_a_quiet_site_an_outage_counts_from_its_tenth_failure(self):
         self.assertEqual(rules.outages(orders(range(20), 503) + orders(range(20, 25), 500), True), [(9.1, 19)])
 
