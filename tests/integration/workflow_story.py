@@ -71,7 +71,7 @@ def a_project_needs_only_muster_compose():
         wait(lambda: visit("shop.example.org") == ["one", "stored"], "the site has the stored variable")
         compose("run --rm -T web cp /word /data/orders")
 
-        check("Scheduled" in compose("ps -a"), "ps lists the cron job")
+        wait(lambda: "Scheduled" in compose("ps -a"), "ps lists the cron job between its runs", 60, every=1)
         if cluster.IS_SHORT:
             compose("run --rm -T report")
         wait(lambda: served("report") == "one", "the cron job writes to the volume", 180)
