@@ -578,7 +578,9 @@ static void an_outage_is_a_share_of_failed_requests(void **state)
                 mst_tally_requests(&t, now_ms, h->all, h->bad);
                 *h = (struct mst_error_rate){0};
             }
-            down_s = mst_outage_of_tallies(&t, &t, NULL, now_ms).bad > 0 ? down_s + 1 : 0;
+            down_s = mst_outage_of_tallies(&t, &t, NULL, false, now_ms).bad > 0
+                         ? down_s + 1
+                         : 0;
             alert_s = down_s == 13 ? s : alert_s;
             assert_true(down_s == 0 ||
                         s <= cases[i].fault_s + 10 + 2 * cases[i].gap_ms / 1000);
@@ -592,9 +594,17 @@ static void an_outage_ends_when_its_reports_end(void **state)
     struct mst_tally refused = {0};
     (void)state;
     mst_tally_requests(&refused, NOW, 500, 500);
-    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW + 6000).bad, 500);
-    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW + 7000).bad, 0);
-    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW - 3600000).bad, 0);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, false, NOW + 6000).bad,
+                     500);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, false, NOW + 7000).bad,
+                     0);
+    assert_int_equal(
+        mst_outage_of_tallies(NULL, NULL, &refused, false, NOW - 3600000).bad, 0);
+    /* Requests that wait for an instance fail late. */
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, true, NOW + 16000).bad,
+                     500);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, true, NOW + 17000).bad,
+                     0);
 }
 
 static void a_bad_canary_alone_is_no_outage(void **state)
@@ -603,11 +613,11 @@ static void a_bad_canary_alone_is_no_outage(void **state)
     (void)state;
     mst_tally_requests(&oldest, NOW, 20, 0);
     mst_tally_requests(&newest, NOW, 20, 20);
-    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 0);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, false, NOW).bad, 0);
     mst_tally_requests(&oldest, NOW, 20, 20);
-    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 40);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, false, NOW).bad, 40);
     mst_tally_requests(&newest, NOW, 200, 0);
-    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 0);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, false, NOW).bad, 0);
 }
 
 static void a_role_that_nobody_holds_is_an_outage(void **state)

@@ -135,14 +135,18 @@ tally_of(struct mst_tallies *t, const struct mu_app *app, int64_t config_ms)
     return k != NULL ? &k->tally : NULL;
 }
 
+static bool lacks_server(const struct mst_app_facts *f)
+{
+    return f->crowd == NULL || f->crowd->serving == 0;
+}
+
 /* Return the tally REFUSED or CONNECTIONS, unless its failures are from before the start
  * of an instance that may be serving. */
 static const struct mst_tally *
 refusals_of(struct mst_tallies *t, const struct mst_app_facts *f, int64_t kind)
 {
     const struct mst_tally *refused = tally_of(t, f->row->app, kind);
-    if (refused == NULL || f->crowd == NULL || f->crowd->serving == 0 ||
-        f->symptoms.counts[MST_CRASHING] > 0) {
+    if (refused == NULL || lacks_server(f) || f->symptoms.counts[MST_CRASHING] > 0) {
         return refused;
     }
     return refused->bad.last_ms > f->crowd->started_ms + REPORTED_MS ? refused : NULL;
@@ -159,11 +163,11 @@ static void judge_error_rate(struct mst_tallies *t, struct mst_app_facts *f)
                                          ? tally_of(t, app, f->crowd->oldest_config_ms)
                                          : newest;
     struct mst_symptoms *s = &f->symptoms;
-    s->outage =
-        mst_outage_of_tallies(oldest, newest, refusals_of(t, f, REFUSED), f->now_ms);
+    s->outage = mst_outage_of_tallies(oldest, newest, refusals_of(t, f, REFUSED),
+                                      lacks_server(f), f->now_ms);
     if (s->outage.bad == 0) {
-        s->outage =
-            mst_outage_of_tallies(NULL, NULL, refusals_of(t, f, CONNECTIONS), f->now_ms);
+        s->outage = mst_outage_of_tallies(NULL, NULL, refusals_of(t, f, CONNECTIONS),
+                                          lacks_server(f), f->now_ms);
         s->is_tcp = s->outage.bad > 0;
     }
 }

@@ -10,6 +10,7 @@ enum {
     REPORT_MS = 5000, /* between two reports of a host */
     JITTER_MS = 500,
     LATE_REPORT_MS = 6500,
+    HELD_MS = 10000, /* a request waits this long for an instance before it fails */
     WINDOW_MAX_MS = 2 * 60 * 1000,
     /* Pages without a database often are half of the traffic, or more. */
     OUTAGE_PERCENT = 25,
@@ -103,6 +104,7 @@ struct mst_error_rate mst_outage_rate(const struct mst_traffic *t, int64_t now_m
     struct mst_error_rate rate = shortest_window(t, 0, FAILURES_MIN);
     /* One burst must end before it becomes an alert. The outage of a quiet site must
      * survive the pauses between its visitors. */
-    bool goes_on = calm_ms < LATE_REPORT_MS || calm_ms < rate.window_ms / 4;
+    int64_t pause_ms = LATE_REPORT_MS + (t->lacks_server ? HELD_MS : 0);
+    bool goes_on = calm_ms < pause_ms || calm_ms < rate.window_ms / 4;
     return goes_on && is_high_rate(rate) ? rate : none;
 }

@@ -22,6 +22,7 @@ struct mst_samples {
 /* Lists that are judged together. Unused entries are NULL. */
 struct mst_traffic {
     const struct mst_samples *parts[3];
+    bool lacks_server; /* no instance can serve now */
 };
 
 struct mst_error_rate {

@@ -69,9 +69,11 @@ static const struct mst_samples *samples_of(const struct mst_tally *t)
 struct mst_error_rate mst_outage_of_tallies(const struct mst_tally *oldest,
                                             const struct mst_tally *newest,
                                             const struct mst_tally *refused,
+                                            bool lacks_server,
                                             int64_t now_ms)
 {
-    struct mst_traffic traffic = {{samples_of(oldest), samples_of(refused)}};
+    struct mst_traffic traffic = {{samples_of(oldest), samples_of(refused)},
+                                  lacks_server};
     struct mst_error_rate rate = mst_outage_rate(&traffic, now_ms);
     /* If only the new instances fail, the release fails, which has its own alert. */
     if (rate.bad == 0 || newest == oldest) {
@@ -118,7 +120,7 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                  window_sum(&refused->bad, REQUEST_PERIOD_MS, now_ms, periods[i]);
         all[i] = bad[i] + window_sum(&t->good, REQUEST_PERIOD_MS, now_ms, periods[i]);
     }
-    const struct mst_traffic traffic = {{&t->latest, &refused->latest}};
+    const struct mst_traffic traffic = {.parts = {&t->latest, &refused->latest}};
     if (bad[0] >= 10 && bad[0] * 20 >= all[0] && bad[1] * 100 >= all[1] &&
         !has_recovered(&traffic, all[0], bad[0])) {
         s.counts[MST_FAILING_REQUESTS] = bad[0];

@@ -41,6 +41,7 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
 struct mst_error_rate mst_outage_of_tallies(const struct mst_tally *oldest,
                                             const struct mst_tally *newest,
                                             const struct mst_tally *refused,
+                                            bool lacks_server,
                                             int64_t now_ms);
 /* Append the numbers of s->outage. */
 void mst_put_error_rate(const struct mst_symptoms *s, struct mu_buf *out);
