@@ -241,6 +241,26 @@ static bool is_written_in_place(const struct folder_sync *y, const struct vf_ent
            (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
 }
 
+/* SQLite applies any log that it finds beside a database. So a log may only join the
+ * project's version of its database. */
+static bool is_log_of_other_database(struct folder_sync *y, const struct vf_entry *e)
+{
+    mu_auto_free char *path = cli_database_of_log(e->path);
+    if (path == NULL || e->kind != VF_FILE || e->size == 0 || y->remote.volume == NULL ||
+        cli_entries_find(&y->moves, path) != NULL) {
+        return false;
+    }
+    struct cli_entries got = {0};
+    const struct vf_entry order = {.kind = VF_STAT, .hash = VF_ABSENT, .path = path};
+    const struct vf_entry *own = cli_entries_find(&y->scan->entries, path);
+    /* After a failed request, make_plan() fails. */
+    bool is_other = cli_end_ask(&y->remote, &order, &got) == CLI_DONE &&
+                    got.v->kind == VF_FILE && got.v->size > 0 &&
+                    (own == NULL || !is_hash(own->hash, got.v->hash));
+    MU_VEC_RELEASE(&got);
+    return is_other;
+}
+
 /* Returns whether the change of the path would destroy data. `now` is its present hash.
  */
 static bool report_conflict(struct folder_sync *y,
@@ -264,6 +284,15 @@ static bool report_conflict(struct folder_sync *y,
             cli_error(y->s, "The service has changed %s/%s, and the project %s.",
                       y->scan->end.folder, e->path,
                       leaves ? "has dropped it" : "has another version");
+        }
+        return true;
+    }
+    if (!leaves && !is_hash(now, e->hash) && is_log_of_other_database(y, e)) {
+        if (y->conflict_count++ < NAMED_MAX) {
+            cli_error(y->s,
+                      "SQLite would apply %s/%s to the service's database, and replace "
+                      "its rows. Remove the file from the project.",
+                      y->scan->end.folder, e->path);
         }
         return true;
     }

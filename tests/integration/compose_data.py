@@ -446,11 +446,37 @@ def the_log_of_an_ignored_database_stays_with_it():
         r.up("app.db-wal")
         has(texts(directory(c, "dir-")), {"README": "rows", "travel-journal": "a text"}, "no part of the database arrives")
         r.git("add", "-A")
-        (r.dir / "data/app.db").unlink()  # as in a fresh clone
         put(directory(c, "dir-"), {"app.db-wal": "the service's rows"})
         r.write("data/README", "more rows")
         r.up("app.db-wal")
         has(texts(directory(c, "dir-")), {"README": "more rows", "travel-journal": "a text", "app.db-wal": "the service's rows"}, "a committed log stays here too")
+
+
+def no_log_joins_a_database_of_the_service():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./data:/data"))
+        sent = {"seed.db": "first rows", "clean.db": "first rows", "v1.2-journal": "a text"}
+        put(r.dir / "data", sent)
+        r.git("init")
+        r.git("add", "-A")
+        r.up()
+        written = {"seed.db": "the service's rows", "store": "the service's rows"}
+        put(directory(c, "dir-"), written)
+
+        def refuses(log):
+            r.write(f"data/{log}", "local rows")
+            r.up(f"{log} to the service's database", code=5)
+            has(texts(directory(c, "dir-")), {**sent, **written}, f"{log} does not arrive")
+            (r.dir / "data" / log).unlink()
+        refuses("seed.db-wal")
+        refuses("store-journal")
+        shutil.rmtree(r.dir / ".git")
+        refuses("store-wal")
+        harmless = {"clean.db-wal": "more rows", "store-wal": "", "new.db": "rows", "new.db-wal": "more rows"}
+        put(r.dir / "data", harmless)
+        r.up()
+        has(texts(directory(c, "dir-")), {**sent, **written, **harmless}, "a log may join its own database")
 
 
 def a_log_that_was_sent_is_not_deleted():
@@ -583,6 +609,7 @@ if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
         the_log_of_an_ignored_database_stays_with_it, an_ignored_file_that_began_empty_is_data, an_ignored_text_of_the_kind_both_is_sent,
+        no_log_joins_a_database_of_the_service,
         a_log_that_was_sent_is_not_deleted,
         a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
