@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import select
 import shutil
 import signal
@@ -284,6 +285,11 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         deploy("second")
         build("first")  # from the cache, so the image is older than the containers
         deploy("first")
+        advice = re.search(r"web does not get its earlier image back.*'(docker tag \S+ rebuilt)'", " ".join(p("rollback").stderr.split()))
+        check(advice, "a rollback says that it cannot restore the image")
+        subprocess.run(advice[1].split(), check=True)
+        p("restart", "web")
+        check(p("exec", "web", "cat", "/version", who="operator").stdout.split() == ["second"], "its advice restores the image")
         build("broken", "USER missing")
         with p.begin("up", "--wait") as broken:  # it would wait for a rollback, which has no other image
             check(any(b"has failed" in line for line in broken.stdout), "the release fails")

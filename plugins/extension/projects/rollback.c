@@ -10,6 +10,7 @@
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
 #include "codec_records.h"
+#include "containers/compose_labels.h"
 #include "containers/images/codec_credentials.h"
 #include "kit/texts.h"
 #include "peers/older/masters.h"
@@ -253,6 +254,23 @@ static bool may_keep_credentials(const struct way_back *w, const struct prj_app 
     return w->v != NULL && !w->is_automatic && has_run_with_credentials(a);
 }
 
+/* Hosts start an image without a digest by its tag, which a rollback cannot move. */
+static void warn_of_replaced_image(struct way_back *w,
+                                   const struct mu_app *app,
+                                   const struct mu_app *now)
+{
+    const char *old_id = mu_pairs_get(&app->labels, PLUG_LABEL_IMAGE_ID);
+    const char *id = mu_pairs_get(&now->labels, PLUG_LABEL_IMAGE_ID);
+    if (old_id != NULL && id != NULL && strcmp(old_id, id) != 0 &&
+        plug_same_text(app->image, now->image)) {
+        prj_plan_warn(w->plan,
+                      mu_xasprintf("%s does not get its earlier image back, because that "
+                                   "was replaced on the host. Run 'docker tag %s %s' "
+                                   "there, and restart the service.",
+                                   plug_app_name(now), old_id, app->image));
+    }
+}
+
 static bool take_app_back(struct way_back *w, const struct prj_change *c)
 {
     const struct prj_app *present = prj_survey_app(&w->j->survey, c->id);
@@ -291,6 +309,7 @@ static bool take_app_back(struct way_back *w, const struct prj_change *c)
     }
     if (now != NULL) {
         plug_protection_lost(now, app, &w->plan->warnings);
+        warn_of_replaced_image(w, app, now);
     }
     return true;
 }
