@@ -34,7 +34,7 @@ struct folder_sync {
     /* Of the sent paths that the checkout lacks: */
     struct cli_entries deletable, leftovers;
     json_t *repaired; /* see cli_folders_check() */
-    size_t conflict_count;
+    size_t conflict_count, foreign_log_count;
     struct stat checkout; /* the project's folder */
 };
 
@@ -242,11 +242,13 @@ static bool is_written_in_place(const struct folder_sync *y, const struct vf_ent
 }
 
 /* SQLite applies any log that it finds beside a database. So a log may only join the
- * project's version of its database. */
+ * project's version of its database. A -shm file is only an index, which SQLite rebuilds.
+ */
 static bool is_log_of_other_database(struct folder_sync *y, const struct vf_entry *e)
 {
     mu_auto_free char *path = cli_database_of_log(e->path);
     if (path == NULL || e->kind != VF_FILE || e->size == 0 || y->remote.volume == NULL ||
+        strcmp(e->path + strlen(path), "-shm") == 0 ||
         cli_entries_find(&y->moves, path) != NULL) {
         return false;
     }
@@ -269,6 +271,15 @@ static bool report_conflict(struct folder_sync *y,
                             const char *now)
 {
     bool leaves = is_hash(e->hash, VF_ABSENT);
+    if (!leaves && !is_hash(now, e->hash) && is_log_of_other_database(y, e)) {
+        if (y->foreign_log_count++ < NAMED_MAX) {
+            cli_error(y->s,
+                      "SQLite would apply %s/%s to the service's database, and replace "
+                      "its rows. Remove the file from the project.",
+                      y->scan->end.folder, e->path);
+        }
+        return true;
+    }
     if (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
         has_foreign_files(y, e->path)) {
         if (y->conflict_count++ < NAMED_MAX) {
@@ -284,15 +295,6 @@ static bool report_conflict(struct folder_sync *y,
             cli_error(y->s, "The service has changed %s/%s, and the project %s.",
                       y->scan->end.folder, e->path,
                       leaves ? "has dropped it" : "has another version");
-        }
-        return true;
-    }
-    if (!leaves && !is_hash(now, e->hash) && is_log_of_other_database(y, e)) {
-        if (y->conflict_count++ < NAMED_MAX) {
-            cli_error(y->s,
-                      "SQLite would apply %s/%s to the service's database, and replace "
-                      "its rows. Remove the file from the project.",
-                      y->scan->end.folder, e->path);
         }
         return true;
     }
@@ -386,6 +388,10 @@ static int make_plan(struct folder_sync *y)
         } else {
             plan_path(y, e, there++);
         }
+    }
+    /* The hints below would have the user copy the log by hand. */
+    if (y->foreign_log_count > 0) {
+        return CLI_CONFLICT;
     }
     if (y->conflict_count > 0) {
         const char *app = cli_text(y->folder, "app"),

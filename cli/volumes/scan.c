@@ -292,18 +292,27 @@ static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
 char *cli_database_of_log(const char *path)
 {
     const char *end = strrchr(path, '-');
-    bool is_log = end != NULL && (strcmp(end, "-wal") == 0 || strcmp(end, "-shm") == 0 ||
-                                  strcmp(end, "-journal") == 0);
+    bool is_log = end != NULL && end > path && end[-1] != '/' && end[-1] != '.' &&
+                  (strcmp(end, "-wal") == 0 || strcmp(end, "-shm") == 0 ||
+                   strcmp(end, "-journal") == 0);
     return is_log ? mu_xstrndup(path, (size_t)(end - path)) : NULL;
 }
 
-/* A pattern such as *.db misses SQLite's other files. */
+/* A pattern such as *.db misses SQLite's other files. Beside the service's database, the
+ * log of a local one would replace its rows. */
 static bool
 is_log_of_ignored_database(struct cli_scan *scan, const json_t *counted, const char *path)
 {
     mu_auto_free char *database = cli_database_of_log(path);
-    return database != NULL && json_object_get(counted, database) == NULL &&
-           access(cli_end_join(&scan->end, scan->end.folder, database), F_OK) == 0;
+    if (database == NULL) {
+        return false;
+    }
+    const char *slash = strrchr(database, '/');
+    /* A fresh clone has a committed log, but not its database. */
+    bool has_extension = strchr(slash != NULL ? slash : database, '.') != NULL;
+    return json_object_get(counted, database) == NULL &&
+           (has_extension ||
+            access(cli_end_join(&scan->end, scan->end.folder, database), F_OK) == 0);
 }
 
 /* `counted` is NULL if all files count. */

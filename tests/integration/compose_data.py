@@ -446,6 +446,7 @@ def the_log_of_an_ignored_database_stays_with_it():
         r.up("app.db-wal")
         has(texts(directory(c, "dir-")), {"README": "rows", "travel-journal": "a text"}, "no part of the database arrives")
         r.git("add", "-A")
+        (r.dir / "data/app.db").unlink()  # as in a fresh clone
         put(directory(c, "dir-"), {"app.db-wal": "the service's rows"})
         r.write("data/README", "more rows")
         r.up("app.db-wal")
@@ -456,24 +457,24 @@ def no_log_joins_a_database_of_the_service():
     with Cluster() as c:
         r = Shop(c)
         r.define(web=service("./data:/data"))
-        sent = {"seed.db": "first rows", "clean.db": "first rows", "v1.2-journal": "a text"}
+        sent = {"seed.db": "first rows", "clean.db": "first rows", "old.db": "first rows"}
         put(r.dir / "data", sent)
         r.git("init")
         r.git("add", "-A")
         r.up()
-        written = {"seed.db": "the service's rows", "store": "the service's rows"}
+        written = {"seed.db": "the service's rows", "store": "the service's rows", "app.db": "the service's rows", "app.db-wal": "its newest rows", "empty": ""}
         put(directory(c, "dir-"), written)
 
         def refuses(log):
             r.write(f"data/{log}", "local rows")
-            r.up(f"{log} to the service's database", code=5)
+            check("volume copy" not in r.up(f"{log} to the service's database", code=5), "no hint leads to a copy of the log")
             has(texts(directory(c, "dir-")), {**sent, **written}, f"{log} does not arrive")
             (r.dir / "data" / log).unlink()
         refuses("seed.db-wal")
         refuses("store-journal")
         shutil.rmtree(r.dir / ".git")
-        refuses("store-wal")
-        harmless = {"clean.db-wal": "more rows", "store-wal": "", "new.db": "rows", "new.db-wal": "more rows"}
+        refuses("app.db-wal")
+        harmless = {"clean.db-wal": "more rows", "old.db": "new rows", "old.db-wal": "more rows", "store-wal": "", "store-shm": "an index", "empty-journal": "a text"}
         put(r.dir / "data", harmless)
         r.up()
         has(texts(directory(c, "dir-")), {**sent, **written, **harmless}, "a log may join its own database")
