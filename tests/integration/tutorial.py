@@ -19,8 +19,7 @@ def steps(name):
 
 
 def matches(shown, output):
-    """In the page, "..." stands for any text. Bash reports a killed job at a moment of its choice."""
-    output = re.sub(r"^bash: line \d+: +\d+ Killed .*", "", output, flags=re.M)
+    """In the page, "..." stands for any text."""
     pattern = ".*".join(re.escape(part.strip()) for part in " ".join(shown.split()).split("..."))
     return re.fullmatch(pattern, " ".join(output.split()))
 
@@ -35,7 +34,9 @@ def follow(name, home, env):
 
             def result():
                 screen.seek(start)
-                return re.fullmatch(r"(.*)exit status (\d+)\n", screen.read(), re.S)
+                # Bash reports a killed job at a moment of its choice, even after the exit status.
+                text = re.sub(r"^bash: line \d+: +\d+ Killed .*\n", "", screen.read(), flags=re.M)
+                return re.fullmatch(r"(.*)exit status (\d+)\n", text, re.S)
             print(f"{{ {command}\n}} </dev/null; echo exit status $?", file=bash.stdin, flush=True)
             return wait(result, f"`{command}` returns", 180).groups()
 
