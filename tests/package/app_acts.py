@@ -101,18 +101,16 @@ def release(scene, _):
 
 
 def bad_release(scene, _):
-    """Muster must roll back a version that crashes. People roll back one that only fails requests, and revert the commit if a fault has interfered."""
+    """Muster must roll back a version that crashes or fails every request. People revert the commit if a fault has interfered."""
     site = scene.site
     site.commit(version="broken")
     disturb(scene, *site.WITH_CODE)
-    deploy(scene, "up --wait", {}, expected=int(site.DOES_BROKEN_VERSION_CRASH))
+    deploy(scene, "up --wait", {}, expected=1)
     site.commit()
     site.is_in_sync = False
     if not scene.is_alone():
         wait_for_deployments(scene)
         insist(scene, "up --wait --cancel-deployments")
-    elif not site.DOES_BROKEN_VERSION_CRASH:
-        compose(scene, "rollback")
 
 
 def pull(scene, service):

@@ -124,7 +124,7 @@ class WordPressSite(AppSite):
     DATA = {"web": {"upload"}, "db": {"post"}}
     VERSION_FILE, VERSION_INSIDE = "wp-content/mu-plugins/version", "var/www/wp-content/mu-plugins/version"
     UPLOADS, UPLOADS_INSIDE = "wp-content/uploads", "/var/www/wp-content/uploads"
-    DOES_BROKEN_VERSION_CRASH, ARE_UPLOADS_BESIDE_CODE = False, True
+    ARE_UPLOADS_BESIDE_CODE = True
 
 
 class DjangoSite(AppSite):
@@ -134,7 +134,7 @@ class DjangoSite(AppSite):
     DATA = {"web": {"upload"}, "db": {"post", "job"}, "broker": {"job"}}
     VERSION_FILE, VERSION_INSIDE = "app/version", "app/version"
     UPLOADS, UPLOADS_INSIDE = "media", "/media"
-    DOES_BROKEN_VERSION_CRASH, ARE_UPLOADS_BESIDE_CODE = True, False
+    ARE_UPLOADS_BESIDE_CODE = False
 
     def deploy(self):
         app_images.publish("django", "1")
