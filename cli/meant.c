@@ -9,7 +9,7 @@
 #include "base/nearest.h"
 #include "base/vec.h"
 #include "cli/command_table.h"
-#include "cli/compose/reading/file_names.h"
+#include "cli/translate/reading/file_names.h"
 
 /* A list has a blank before and after each of its words. */
 static bool is_listed(const char *word, const char *list)

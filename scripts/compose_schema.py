@@ -1,6 +1,6 @@
 """Build the JSON schema of `x-muster` for editors. generate-from-api writes it to docs/compose.schema.json.
 
-`x-muster` takes the fields of an app or job, and the keys of cli/compose/extension/schema.json. The `descriptions` of that file
+`x-muster` takes the fields of an app or job, and the keys of cli/translate/extension/schema.json. The `descriptions` of that file
 replace those that differ in Compose, by "PARENT.KEY". The result refers to no other file, so that users can copy it."""
 import json
 import pathlib
@@ -9,7 +9,7 @@ from typing import Any
 Node = dict[str, Any]
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 DEFINITIONS = json.loads((ROOT / "docs/definition.schema.json").read_bytes())
-EXTENSION = json.loads((ROOT / "cli/compose/extension/schema.json").read_bytes())
+EXTENSION = json.loads((ROOT / "cli/translate/extension/schema.json").read_bytes())
 
 
 def inlined(node: Any) -> Any:

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "cli/compose/starts/restarts.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/translate/starts/restarts.h"
 
 static bool lists_value(const json_t *list, const json_t *value)
 {

@@ -6,7 +6,7 @@
 #ifndef MU_CLI_APPLY_AGAIN_H
 #define MU_CLI_APPLY_AGAIN_H
 
-#include "cli/compose/compose.h"
+#include "cli/translate/compose.h"
 
 struct cli_session;
 

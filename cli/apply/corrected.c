@@ -6,11 +6,11 @@
 #include "base/alloc.h"
 #include "cli/apply/again.h"
 #include "cli/apply/faults.h"
-#include "cli/compose/apps.h"
-#include "cli/compose/defaults/table.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/translate/apps.h"
+#include "cli/translate/defaults/table.h"
 
 /* The row of the app or job if it is updated, or NULL. */
 static json_t *find_update(const json_t *diff, const json_t *job_diff, const char *id)

@@ -1,11 +1,11 @@
-/* Holds the corrections of a Compose project (cli/compose/defaults) against the
+/* Holds the corrections of a Compose project (cli/translate/defaults) against the
  * masters' dry runs. `diff` is the answer for the apps, and `job_diff`, which may be
  * NULL, that for the jobs. */
 #ifndef MU_CLI_APPLY_CORRECTED_H
 #define MU_CLI_APPLY_CORRECTED_H
 
 #include "cli/apply/sources.h"
-#include "cli/compose/compose.h"
+#include "cli/translate/compose.h"
 
 /* Return the services that restart while a change waits for that, as the keys of a new
  * object, or NULL. The project must then be translated again. */

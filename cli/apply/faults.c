@@ -6,10 +6,10 @@
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "base/parse.h"
-#include "cli/compose/places.h"
 #include "cli/documents/document.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/translate/places.h"
 #include "peers/older/words.h"
 
 /* If *path begins with "/KEY(N)", skip that and return N. Otherwise return SIZE_MAX. */

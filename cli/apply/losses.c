@@ -7,13 +7,13 @@
 #include "base/alloc.h"
 #include "cli/apply/unguarded.h"
 #include "cli/command.h"
-#include "cli/compose/stores.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/host/systemctl.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/translate/stores.h"
 #include "os/beyond_posix.h"
 
 /* A second container holds the volume, so the files are those after a clean stop. */

@@ -3,7 +3,7 @@
 #ifndef MU_CLI_APPLY_LOSSES_H
 #define MU_CLI_APPLY_LOSSES_H
 
-#include "cli/compose/compose.h"
+#include "cli/translate/compose.h"
 
 /* Print the warnings, and return the exit status: `muster apply` fails if data would be
  * lost, unless it has --force. The diffs are the responses to the dry runs, and

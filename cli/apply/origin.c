@@ -10,11 +10,11 @@
 #include "cli/apply/diff_text.h"
 #include "cli/apply/origin_rules.h"
 #include "cli/checkout.h"
-#include "cli/compose/stack.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/translate/stack.h"
 #include "kit/texts.h"
 
 /* The leader's limits. */

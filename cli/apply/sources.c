@@ -14,12 +14,12 @@
 #include "base/base64.h"
 #include "base/utf8.h"
 #include "cli/collection.h"
-#include "cli/compose/reading/file_names.h"
-#include "cli/compose/reading/project.h"
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/images/members.h"
 #include "cli/session.h"
+#include "cli/translate/reading/file_names.h"
+#include "cli/translate/reading/project.h"
 #include "cli/user_files.h"
 
 enum { SOURCE_FILES_MAX = 10000, SOURCE_DEPTH_MAX = 16 };

@@ -7,8 +7,8 @@
 
 #include "base/vec.h"
 #include "cli/apply/job_list.h"
-#include "cli/compose/compose.h"
 #include "cli/images/images.h"
+#include "cli/translate/compose.h"
 
 struct cli_node;
 struct cli_session;

@@ -5,13 +5,13 @@
 
 #include "apps/mounts/parameters.h"
 #include "base/alloc.h"
-#include "cli/compose/description.h"
-#include "cli/compose/facts.h"
-#include "cli/compose/stores.h"
 #include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/translate/description.h"
+#include "cli/translate/facts.h"
+#include "cli/translate/stores.h"
 
 struct unguarded_search {
     struct cli_session *s;

@@ -8,7 +8,7 @@
 #ifndef MU_CLI_APPLY_UNGUARDED_H
 #define MU_CLI_APPLY_UNGUARDED_H
 
-#include "cli/compose/compose.h"
+#include "cli/translate/compose.h"
 
 /* Append to `hazards`, which has the form of that field in `diff`, the response to the
  * dry run. Returns an exit status. */

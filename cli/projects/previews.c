@@ -8,12 +8,12 @@
 #include "apps/applying/previews.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
-#include "cli/compose/reading/project.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/translate/reading/project.h"
 
 static const char *const preview_features[CMP_PREVIEW_FEATURES] = {
     [CMP_PREVIEW_SCHEDULES] = "schedules", [CMP_PREVIEW_BACKUPS] = "backups",

@@ -3,7 +3,7 @@
 #ifndef MU_CLI_PROJECTS_PREVIEWS_H
 #define MU_CLI_PROJECTS_PREVIEWS_H
 
-#include "cli/compose/stack.h"
+#include "cli/translate/stack.h"
 
 struct cli_session;
 

@@ -4,8 +4,8 @@
 #include "cli/commands/backup.h"
 #include "cli/commands/template.h"
 #include "cli/commands/transfer.h"
-#include "cli/compose/compose.h"
 #include "cli/masters/targets.h"
+#include "cli/translate/compose.h"
 
 const struct cli_command cli_area_transfers[] = {
     {.heading = "Cluster state (for app data, see 'volume')",

@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "cli/compose/compose.h"
 #include "cli/connection/connect.h"
 #include "cli/connection/profile.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/yaml_text.h"
+#include "cli/translate/compose.h"
 #include "kit/files.h"
 
 static void

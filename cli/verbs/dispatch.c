@@ -6,10 +6,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cli/compose/names/project_name.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/translate/names/project_name.h"
 #include "cli/verbs/aliases.h"
 #include "cli/verbs/config.h"
 #include "cli/verbs/copy.h"

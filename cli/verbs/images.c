@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "cli/compose/compose.h"
 #include "cli/connection/addresses.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
@@ -13,6 +12,7 @@
 #include "cli/images/pulls.h"
 #include "cli/output/service_name.h"
 #include "cli/projects/requests.h"
+#include "cli/translate/compose.h"
 #include "containers/images/pins.h"
 
 /* ---- pulls ---- */

@@ -1,5 +1,5 @@
 /* `muster compose variables import`, and the records that tell which variables came from
- * which file (cli/compose/reading/imports.h). `secrets` is from verb_stored_list(). */
+ * which file (cli/translate/reading/imports.h). `secrets` is from verb_stored_list(). */
 #ifndef MU_CLI_VERBS_IMPORT_H
 #define MU_CLI_VERBS_IMPORT_H
 

@@ -8,10 +8,10 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "cli/compose/values.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/logs/merged.h"
+#include "cli/translate/values.h"
 #include "cli/verbs/instances.h"
 #include "system/clock.h"
 

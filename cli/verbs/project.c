@@ -5,14 +5,14 @@
 
 #include "base/alloc.h"
 #include "cli/apply/apply.h"
-#include "cli/compose/apps.h"
-#include "cli/compose/compose.h"
-#include "cli/compose/names/project_name.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/logs/writers.h"
+#include "cli/translate/apps.h"
+#include "cli/translate/compose.h"
+#include "cli/translate/names/project_name.h"
 #include "os/beyond_posix.h"
 
 /* ---- options ---- */

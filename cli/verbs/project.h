@@ -9,8 +9,8 @@
 
 #include <muster/task.h>
 
-#include "cli/compose/reading/project.h"
 #include "cli/session.h"
+#include "cli/translate/reading/project.h"
 
 struct cli_applied;
 struct cli_images;

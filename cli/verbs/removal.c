@@ -5,13 +5,13 @@
 
 #include "apps/compose/conventions.h"
 #include "base/alloc.h"
-#include "cli/compose/stores.h"
-#include "cli/compose/volumes.h"
 #include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/projects/requests.h"
+#include "cli/translate/stores.h"
+#include "cli/translate/volumes.h"
 #include "kit/texts.h"
 
 /* ---- the selected volumes ---- */

@@ -8,8 +8,6 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/apply/apply.h"
-#include "cli/compose/apps.h"
-#include "cli/compose/reading/forms.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -18,6 +16,8 @@
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
+#include "cli/translate/apps.h"
+#include "cli/translate/reading/forms.h"
 #include "cli/verbs/images.h"
 #include "cli/verbs/run_secrets.h"
 

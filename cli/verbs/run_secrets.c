@@ -7,12 +7,12 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/check.h"
-#include "cli/compose/stored/uses.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/translate/stored/uses.h"
 
 /* Returns whether the job has a file with the secret `from`. */
 static bool replace_file_secret(json_t *job, const char *from, const char *to)

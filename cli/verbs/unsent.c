@@ -7,13 +7,13 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
-#include "cli/compose/compose.h"
-#include "cli/compose/stores.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"
+#include "cli/translate/compose.h"
+#include "cli/translate/stores.h"
 #include "cli/volumes/folders.h"
 #include "os/beyond_posix.h"
 

@@ -8,10 +8,10 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/commands/secrets.h"
-#include "cli/compose/reading/imports.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/translate/reading/imports.h"
 
 /* An agent's limit for a secret in an environment variable. */
 enum { VARIABLE_BYTES_MAX = 64 * 1024 };

@@ -7,12 +7,12 @@
 
 #include "apps/local_volume.h"
 #include "base/alloc.h"
-#include "cli/compose/stores.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "cli/translate/stores.h"
 #include "cli/volumes/ends.h"
 #include "cli/volumes/selection.h"
 

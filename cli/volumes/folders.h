@@ -1,5 +1,5 @@
 /* Brings the folders of a Compose project into their volumes. `folders` is the member of
- * that name in cli/compose/stack.h, or NULL. The functions return an exit status.
+ * that name in cli/translate/stack.h, or NULL. The functions return an exit status.
  *
  * Each path has three versions: the project's, the volume's, and the one that was sent
  * last. The last is in the volume's record CLI_SENT, so all developers see the same.

@@ -1,6 +1,6 @@
 /* Asks the extension `folders` to keep the files that `apply` replaces, and reports what
  * a rollback has done with them. `folder` is an element of "folders" in
- * cli/compose/stack.h, and `volume` a row of /muster/volumes. */
+ * cli/translate/stack.h, and `volume` a row of /muster/volumes. */
 #ifndef MU_CLI_VOLUMES_REPLACED_H
 #define MU_CLI_VOLUMES_REPLACED_H
 

@@ -1,5 +1,5 @@
 /* Finds the files of a Compose project's folder. `folder` is an element of "folders" in
- * cli/compose/stack.h. It also says which of the files that git ignores count. */
+ * cli/translate/stack.h. It also says which of the files that git ignores count. */
 #ifndef MU_CLI_VOLUMES_SCAN_H
 #define MU_CLI_VOLUMES_SCAN_H
 

@@ -42,7 +42,7 @@ static inline const char *plug_quick_obstacle(const struct mu_app *app)
 }
 
 /* Is this a Compose service that stops first because two instances do not fit on one
- * host? See must_stop_first in cli/compose. */
+ * host? See must_stop_first in cli/translate. */
 static inline bool plug_stops_for_room(const struct mu_app *app)
 {
     bool yes = app->network_mode == MU_APP_NET_HOST;

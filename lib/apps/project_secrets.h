@@ -1,5 +1,5 @@
 /* The stored secrets that hold a project's variables and registry credentials, and the
- * references to variables in a definition. cli/compose/stored/README.md has the design.
+ * references to variables in a definition. cli/translate/stored/README.md has the design.
  *
  * A secret's name is the project's group without its first slash, one of the directories
  * below, and a name. No group has an underscore, so a nested project never shares such a

@@ -8,8 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cli/compose/translate.h"
 #include "cli/output/yaml_text.h"
+#include "cli/translate/translate.h"
 
 struct input {
     const char *data;

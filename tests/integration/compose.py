@@ -443,7 +443,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
 
 
 def the_reference_lists_the_table_of_keys():
-    rows = re.findall(r'\{(S )?"([^"]+)",\s+CMP_\w+,\s+CMP_(\w+),', (ROOT / "cli/compose/keys.c").read_text())
+    rows = re.findall(r'\{(S )?"([^"]+)",\s+CMP_\w+,\s+CMP_(\w+),', (ROOT / "cli/translate/keys.c").read_text())
     taken, noted, warned, refused = re.split("## Keys that get a note|## Keys that get a warning|## Keys that are refused", (ROOT / "docs/reference/compose.md").read_text())
     check(len(rows) > 200, "the table is found", len(rows))
     for is_of_service, path, effect in rows:

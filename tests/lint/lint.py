@@ -199,8 +199,8 @@ CALL = re.compile(r"(?<![\w.>])(" + "|".join(sorted(BANNED, key=len, reverse=Tru
 MAY_MATCH_WORDS = {
     "lib/peers/older/words.c": "Muster 0.2.0 and older",
     # The others match the texts of other programs.
-    "cli/compose/mounts.c": "the PEM header of a private key",
-    "cli/compose/stored/docker_config.c": "Docker's credential helpers",
+    "cli/translate/mounts.c": "the PEM header of a private key",
+    "cli/translate/stored/docker_config.c": "Docker's credential helpers",
     "cli/connection/client.c": "libcurl's error for a certificate with other names",
     "cli/documents/yaml_reader.c": "libyaml's errors",
     "cli/ssh/remote.c": "sudo's refusal without a terminal",
@@ -261,12 +261,12 @@ MAY_KNOW_CONVENTIONS = (
     "lib/apps/compose/", "lib/apps/compose_service.h", "tests/",
     "lib/rights/harmless.c",  # lists the labels that need no approval
     "plugins/api/marathon/apply/codec_retired.c",  # writes the labels of a removed service
-    "cli/described.c", "cli/compose/defaults/derive.c", "plugins/api/marathon/apply/older_owners.c",  # for older leaders and clients
-    "cli/compose/names/", "cli/verbs/removal.c",  # the engine's name of a volume, which only its label has
-    *(f"cli/compose/{name}." for name in "holders networks path_results paths stores translate volumes".split()))
+    "cli/described.c", "cli/translate/defaults/derive.c", "plugins/api/marathon/apply/older_owners.c",  # for older leaders and clients
+    "cli/translate/names/", "cli/verbs/removal.c",  # the engine's name of a volume, which only its label has
+    *(f"cli/translate/{name}." for name in "holders networks path_results paths stores translate volumes".split()))
 # Docker's `mount` parameter has one writer and one decoder.
 MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)')
-MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")
+MAY_KNOW_MOUNT_TEXT = ("cli/translate/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
 MAX_FUNCTION_LINES = 80

@@ -98,7 +98,7 @@ def a_then_b_equals_b(leader, folder, seed):
 
 
 def the_reference_lists_each_default():
-    table = set(re.findall(r'\] =\s*\{\s*"([a-z-]+)"', (HERE / "../../cli/compose/defaults/table.c").read_text()))
+    table = set(re.findall(r'\] =\s*\{\s*"([a-z-]+)"', (HERE / "../../cli/translate/defaults/table.c").read_text()))
     section = (HERE / "../../docs/reference/versions.md").read_text().split("## Kept defaults")[1].split("\n#")[0]
     assert table and table == set(re.findall(r"^\| `([a-z-]+)", section, re.M)), table
 

@@ -384,7 +384,8 @@ static json_t *restart_on_failure(const json_t *limit)
     return count > 0 ? json_sprintf("on-failure:%d", count) : json_string("no");
 }
 
-/* This reverses cli/compose/starts/restarts.c. Returns NULL if the file has no `restart`.
+/* This reverses cli/translate/starts/restarts.c. Returns NULL if the file has no
+ * `restart`.
  */
 static json_t *restart_of_service(const struct service_view *v)
 {

@@ -1,5 +1,5 @@
 /* What the list of secrets says about stored variables: their users, and the files that
- * they were imported from. cli/compose/stored/README.md has the design. Loop thread. */
+ * they were imported from. cli/translate/stored/README.md has the design. Loop thread. */
 #ifndef SEC_CODEC_VARIABLES_H
 #define SEC_CODEC_VARIABLES_H
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cli/compose/stored/login_rules.h"
+#include "cli/translate/stored/login_rules.h"
 
 #define YES CMP_ACCEPTED
 #define NO CMP_REFUSED

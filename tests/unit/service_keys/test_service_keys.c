@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "base/alloc.h"
-#include "cli/compose/keys.h"
+#include "cli/translate/keys.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_service_keys.h"
 #include "definitions/changes/codec_service_summary.h"

@@ -1,4 +1,4 @@
-/* A project's stored variables, by the rules of `muster compose variables`. cli/compose/stored/README.md has the design. */
+/* A project's stored variables, by the rules of `muster compose variables`. cli/translate/stored/README.md has the design. */
 import type { Secret } from "../data/types";
 
 export type Imported = NonNullable<Secret["env_file"]>;

@@ -1,0 +1,104 @@
+/* See carried.h. */
+#include "cli/translate/carried.h"
+
+#include <string.h>
+
+#include "cli/described.h"
+#include "cli/fields.h"
+#include "cli/translate/stores.h"
+#include "containers/compose_labels.h"
+
+const json_t *cmp_stored(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return cli_find(a->is_job ? all->cluster->jobs : all->cluster->apps, "id", a->id);
+}
+
+const json_t *cmp_stored_task(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    const json_t *stored = cmp_stored(all, a);
+    return a->is_job ? json_object_get(stored, "run") : stored;
+}
+
+const json_t *cmp_stored_parameters(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    const json_t *container =
+        json_object_get(cmp_stored(all, a), a->is_job ? "run" : "container");
+    return json_object_get(json_object_get(container, "docker"), "parameters");
+}
+
+bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    const json_t *stored = cmp_stored(all, a);
+    /* Of a retired owner, only one that `down --volumes` has left has a service's
+     * settings. */
+    return stored == NULL || (cli_is_volume_owner(stored) && !cli_is_service(stored));
+}
+
+bool cmp_carries_parameter(const struct cmp_apps *all,
+                           const struct cmp_app *a,
+                           const char *key,
+                           const char *start)
+{
+    size_t i;
+    const json_t *parameter, *parameters = cmp_stored_parameters(all, a);
+    json_array_foreach (parameters, i, parameter) {
+        if (cli_is(parameter, "key", key) &&
+            cmp_begins(cli_text(parameter, "value"), start)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cmp_carries_container_name(const struct cmp_apps *all,
+                                const struct cmp_app *a,
+                                const char *name)
+{
+    return cli_is(json_object_get(cmp_stored(all, a), "labels"),
+                  PLUG_LABEL_CONTAINER_NAME, name);
+}
+
+const json_t *cmp_carried_networks(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return json_object_get(cmp_stored_task(all, a), "sharedNetworks");
+}
+
+const json_t *cmp_carried_image(const struct cmp_apps *all,
+                                const struct cmp_app *a,
+                                const json_t *facts)
+{
+    return facts == NULL ? cmp_stored(all, a) : NULL;
+}
+
+bool cmp_carries_anonymous_volumes(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return json_object_get(cmp_stored(all, a), "anonymousVolumes") != NULL;
+}
+
+const json_t *cmp_carried_files(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return json_object_get(cmp_stored_task(all, a), "files");
+}
+
+const json_t *
+cmp_carried_file(const struct cmp_apps *all, const struct cmp_app *a, const char *target)
+{
+    return cli_find(cmp_carried_files(all, a), "path", cmp_absolute(all->r, target));
+}
+
+bool cmp_carries_files_below(const struct cmp_apps *all,
+                             const struct cmp_app *a,
+                             const char *target)
+{
+    size_t i;
+    const json_t *file, *files = cmp_carried_files(all, a);
+    target = cmp_absolute(all->r, target);
+    json_array_foreach (files, i, file) {
+        const char *path = cli_text(file, "path");
+        if (json_object_get(file, "folder") == NULL && cmp_lies_in(path, target) &&
+            strcmp(path, target) != 0) {
+            return true;
+        }
+    }
+    return false;
+}

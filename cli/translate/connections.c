@@ -1,0 +1,275 @@
+/* See connections.h. */
+#include "cli/translate/connections.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <string.h>
+
+#include "apps/app_network.h"
+#include "cli/fields.h"
+#include "cli/translate/carried.h"
+#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/networks.h"
+#include "containers/task_network.h"
+
+/* ---- connections without a proxy ---- */
+
+static void
+write_direct_peers(struct cmp_apps *all, struct cmp_app *a, bool has_fixed_address)
+{
+    if (cmp_member(cmp_get(a->service, "x-muster"), "directPeers") != NULL) {
+        return;
+    }
+    bool matters = a->ports.count > 0 || has_fixed_address;
+    const char *instead =
+        "Services reach each other through a proxy, so a closed port looks open.";
+    if (!CMP_KEEPS(all, a, CMP_OLD_PROXIED_PEERS, .is_minor = !matters,
+                   .instead = matters ? instead : NULL,
+                   .correction = "Other services connect without a proxy, so a closed "
+                                 "port is refused, and the peer's address shows. "
+                                 "'x-muster: {directPeers: false}' keeps the proxy.")) {
+        cmp_json_set(a->json, "directPeers", json_true());
+    }
+}
+
+/* A direct client passes by the host's firewall for incoming packets, as under Docker. So
+ * an older service keeps its proxy. cli/apply/gateways.c tells the user. */
+static void write_direct_clients(struct cmp_apps *all, struct cmp_app *a)
+{
+    if (cmp_member(cmp_get(a->service, "x-muster"), "directClients") != NULL) {
+        return;
+    }
+    bool is_direct = cmp_publishes_tcp(a->json)
+                         ? !CMP_KEEPS(all, a, CMP_OLD_PROXIED_CLIENTS)
+                         : CMP_KEEPS(all, a, CMP_OLD_DIRECT_CLIENTS);
+    if (is_direct) {
+        cmp_json_set(a->json, "directClients", json_true());
+    }
+}
+
+/* ---- networks that join projects ---- */
+
+const char *cmp_shared_name(struct cmp_run *r, const struct cmp_node *network)
+{
+    const char *given = cmp_text(network, "name", "");
+    if (given[0] == '\0' && !cmp_is(network, "external", "true")) {
+        return NULL;
+    }
+    char *name = mu_arena_strdup(&r->arena, given[0] != '\0' ? given : network->key);
+    for (char *p = name; *p != '\0'; p++) {
+        *p = (char)tolower((unsigned char)*p);
+    }
+    return name;
+}
+
+/* "/networks/proxy" has the name proxy, and "/my-shop/back" the name my_shop_back. */
+static bool has_network_name(const char *id, const char *name)
+{
+    if (cmp_begins(id, PLUG_NETWORKS_PREFIX)) {
+        return strcmp(id + strlen(PLUG_NETWORKS_PREFIX), name) == 0;
+    }
+    for (id++; *id != '\0'; id++, name++) {
+        if (*id != *name && !(*name == '_' && (*id == '-' || *id == '/'))) {
+            return false;
+        }
+    }
+    return *name == '\0';
+}
+
+static const char *
+stored_network(const struct cmp_apps *all, const struct cmp_app *a, const char *name)
+{
+    size_t i;
+    const json_t *id;
+    json_array_foreach (cmp_carried_networks(all, a), i, id) {
+        if (json_string_length(id) > 0 && has_network_name(json_string_value(id), name)) {
+            return json_string_value(id);
+        }
+    }
+    return NULL;
+}
+
+/* Docker takes more names than the masters do. */
+static bool ends_with_network_name(const char *id)
+{
+    const char *slash = strrchr(id, '/'), *name = slash != NULL ? slash + 1 : id;
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.");
+    return len <= 63 && name[len] == '\0' && name[0] != '.';
+}
+
+/* Returns the id of the shared network, or NULL if the service does not join it. */
+static const char *choose_network(struct cmp_apps *all,
+                                  const struct cmp_app *a,
+                                  const struct cmp_node *network,
+                                  const char *name)
+{
+    const json_t *answer = json_object_get(all->cluster->networks, name);
+    const char *id =
+        answer != NULL ? cli_text(answer, "id")
+                       : mu_arena_printf(&all->r->arena, PLUG_NETWORKS_PREFIX "%s", name);
+    bool is_barred = json_is_false(json_object_get(answer, "may_join"));
+    /* The network's own project may be hidden from this person, or deleted for a while.
+     * Another project may get a network of the same name. So only a guest that came
+     * before its network moves. */
+    const char *stored = stored_network(all, a, name);
+    if (stored != NULL) {
+        bool was_early = cmp_begins(stored, PLUG_NETWORKS_PREFIX) &&
+                         cmp_is(network, "external", "true");
+        return was_early && !is_barred ? id : stored;
+    }
+    if (!ends_with_network_name(id) || strchr(name, '/') != NULL) {
+        cmp_warn(all->r, network,
+                 "This network joins no other project. For that, give it a name of at "
+                 "most 63 letters, digits and '-_.' that begins with no dot.");
+        return NULL;
+    }
+    const struct cmp_default alone = {
+        .old = CMP_OLD_UNSHARED_NETWORK,
+        .subject = network->key,
+        .at = network,
+        .instead = "This network joins no other project.",
+        .correction = mu_arena_printf(
+            &all->r->arena,
+            "The network '%s' joins the other projects that name it, with all ports. "
+            "'x-muster: {sharedNetworks: null}' keeps a service out.",
+            name)};
+    /* The masters refuse a new service that cannot get the external network it needs. */
+    bool was_alone = cmp_default_state(all, a, alone) == CMP_KEEPS_OLD;
+    if (is_barred && (was_alone || !cmp_is(network, "external", "true"))) {
+        cmp_warn(all->r, network,
+                 "This network joins no other project, because you lack that permission. "
+                 "An administrator can add %s to your --apps, or apply this file once.",
+                 cli_text(answer, "right"));
+        cmp_default_keep(all, a, alone);
+        return NULL;
+    }
+    return cmp_keeps(all, a, alone) ? NULL : id;
+}
+
+static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *key)
+{
+    const struct cmp_node *network = cmp_member(cmp_get(all->root, "networks"), key);
+    const struct cmp_node *own = cmp_member(
+        cmp_get(a->service, a->is_job ? "x-muster.run" : "x-muster"), "sharedNetworks");
+    const char *name = cmp_shared_name(all->r, network);
+    if (name == NULL || (own != NULL && (own->first == NULL || own->overrides))) {
+        return;
+    }
+    if (strcmp(name, "host") == 0 || strcmp(name, "bridge") == 0 ||
+        strcmp(name, "none") == 0) {
+        cmp_warn(all->r, network,
+                 "This is not Docker's network '%s', but one of the project. Use "
+                 "'network_mode' for that.",
+                 name);
+        return;
+    }
+    const char *id = choose_network(all, a, network, name);
+    if (id != NULL) {
+        cmp_json_add(a->json, "sharedNetworks", json_string(id));
+    }
+}
+
+/* ---- addresses ---- */
+
+/* Returns whether the address leads to the service. `address` may be NULL. */
+static bool write_fixed_address(struct cmp_apps *all,
+                                struct cmp_app *a,
+                                const struct cmp_node *address)
+{
+    if (address == NULL || address->text[0] == '\0') {
+        return false;
+    }
+    if (!a->is_private || a->is_job ||
+        cmp_is(a->service, "x-muster.directPeers", "false")) {
+        cmp_warn(all->r, address,
+                 "'ipv4_address' has no effect in a job, outside the private network, or "
+                 "without 'directPeers'. Use the service's name.");
+        return false;
+    }
+    if (inet_pton(AF_INET, address->text, &(struct in_addr){0}) != 1) {
+        cmp_error(all->r, address, "'%s' is no IPv4 address.", address->text);
+        return false;
+    }
+    if (CMP_KEEPS(all, a, CMP_OLD_NO_FIXED_ADDRESS, .subject = address->text,
+                  .at = address, .instead = "'ipv4_address' has no effect.",
+                  .correction = "The 'ipv4_address' leads to the service.")) {
+        return false;
+    }
+    cmp_warn(all->r, address,
+             "The project's services reach '%s' at %s, but its container has another "
+             "address. Let it listen on 0.0.0.0, and let no peer expect it from there.",
+             a->service->key, address->text);
+    cmp_json_add(a->json, "aliases", json_string(address->text));
+    return true;
+}
+
+/* See plug_task_chains_resolvers(). */
+static void
+chain_resolvers(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *servers)
+{
+    if (!a->is_private) {
+        cmp_warn(all->r, servers,
+                 "With 'dns', this service does not find the others by name. If it needs "
+                 "them, remove 'dns', and set the name servers on the hosts.");
+        return;
+    }
+    if (CMP_KEEPS(all, a, CMP_OLD_ONLY_OWN_DNS, .at = servers,
+                  .instead = "With 'dns', this service does not find the others by name.",
+                  .correction = "The servers of 'dns' get only outside names, so the "
+                                "other services are found.")) {
+        return;
+    }
+    size_t at = 0;
+    while (at < json_array_size(a->parameters) &&
+           !cli_is(json_array_get(a->parameters, at), "key", "dns")) {
+        at++;
+    }
+    (void)json_array_insert_new(
+        a->parameters, at,
+        json_pack("{ssss}", "key", "dns", "value", PLUG_LOOPBACK_RESOLVER));
+}
+
+static void write_resolvers(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *servers = cmp_get(a->service, "dns"),
+                          *first = cmp_first(servers);
+    if (first == NULL ||
+        (a->is_private && strcmp(first->text, PLUG_LOOPBACK_RESOLVER) == 0)) {
+        return;
+    }
+    /* Muster's name server cannot ask one in the container. */
+    if (a->is_private && cmp_begins(first->text, "127.")) {
+        cmp_warn(all->r, first,
+                 "This service asks %s for all names. To find the other services, let "
+                 "that server pass their names on to " PLUG_LOOPBACK_RESOLVER ".",
+                 first->text);
+    } else if (cmp_has_address(a) || !all->is_private) {
+        chain_resolvers(all, a, servers);
+    }
+}
+
+void cmp_connections_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *joined = cmp_get(a->service, "networks");
+    bool has_fixed_address = false;
+    write_resolvers(all, a);
+    CMP_EACH(network, joined)
+    {
+        has_fixed_address |=
+            write_fixed_address(all, a, cmp_get(network, "ipv4_address"));
+    }
+    if (!a->is_private) {
+        return;
+    }
+    if (cmp_first(joined) == NULL) {
+        join_network(all, a, "default");
+    }
+    CMP_EACH(network, joined)
+    {
+        join_network(all, a, network->key);
+    }
+    if (!a->is_job) {
+        write_direct_peers(all, a, has_fixed_address);
+        write_direct_clients(all, a);
+    }
+}

@@ -1,0 +1,268 @@
+/* See copies.h. */
+#include "cli/translate/copies.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "apps/task_files.h"
+#include "base/alloc.h"
+#include "cli/fields.h"
+#include "cli/images/key_files.h"
+#include "cli/translate/carried.h"
+#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/networks.h"
+#include "cli/translate/stores.h"
+#include "cli/translate/values.h"
+#include "cli/volumes/scan.h"
+
+json_t *cmp_copies_look(struct cmp_run *r, const char *path)
+{
+    json_auto_t *order =
+        json_pack("{sssb}", "folder", cmp_absolute(r, path), "onlyTop", true);
+    return r->world->scan != NULL && order != NULL ? r->world->scan(r->world->arg, order)
+                                                   : NULL;
+}
+
+const json_t *cmp_copies_stored(const struct cmp_copy_place *at)
+{
+    return cmp_carried_file(at->all, at->a, at->target);
+}
+
+static unsigned mode_in(const char *text)
+{
+    unsigned mode;
+    return cmp_parse_mode(text, true, &mode) ? mode : 0444;
+}
+
+/* ---- exact or plain ---- */
+
+/* Such an owner only tells who has made the checkout. */
+static bool is_of_checkout(const struct cmp_copy_place *at, const json_t *found)
+{
+    json_auto_t *project = cmp_copies_look(at->all->r, at->all->folder);
+    return cli_is(json_object_get(project, "top"), "owner", cli_text(found, "owner"));
+}
+
+static bool is_ordinary(const struct cmp_copy_place *at, const json_t *found)
+{
+    return cli_mode_is_usual(cli_integer(found, "mode")) && is_of_checkout(at, found);
+}
+
+/* Everybody may read a plain copy. Nobody has given this path to the service's user. */
+static bool may_lock_out(const struct cmp_copy_place *at, const json_t *found)
+{
+    return (cli_integer(found, "mode") & S_IROTH) == 0 && is_of_checkout(at, found);
+}
+
+static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *scan)
+{
+    size_t i;
+    const json_t *found;
+    bool may = cmp_get(at->entry, "mode") != NULL ||
+               may_lock_out(at, json_object_get(scan, "top"));
+    json_array_foreach (json_object_get(scan, "entries"), i, found) {
+        may = may || (!json_is_true(json_object_get(found, "isExtra")) &&
+                      may_lock_out(at, found));
+    }
+    return may;
+}
+
+static struct cmp_default plain_copy_at(const struct cmp_copy_place *at)
+{
+    return (struct cmp_default){.old = CMP_OLD_PLAIN_COPY,
+                                .subject = cmp_absolute(at->all->r, at->target),
+                                .at = at->entry};
+}
+
+bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
+{
+    const json_t *top = json_object_get(scan, "top");
+    bool is_folder = S_ISDIR(cli_integer(top, "mode"));
+    if (!at->all->is_private || cmp_is(cmp_wish(at->entry), "kind", "copies") ||
+        (!is_folder && !S_ISREG(cli_integer(top, "mode")))) {
+        return false;
+    }
+    struct cmp_default plain = plain_copy_at(at);
+    plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
+    if (!plain.is_requested &&
+        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD &&
+        may_rely_on_plain(at, scan)) {
+        cmp_default_keep(at->all, at->a, plain);
+        cmp_warn(at->all->r, at->entry,
+                 "%s stays a plain copy, because the project's owners and modes may lock "
+                 "the running service out. "
+                 "For an exact mount, write 'x-muster: {mounts: {%s: files}}'. With "
+                 "'copies', it stays as it is.",
+                 at->target, at->target);
+        return false;
+    }
+    plain.is_minor = !is_folder && is_ordinary(at, top);
+    if (!plain.is_minor) {
+        plain.instead = is_folder ? "This directory does not hide the image's files, and "
+                                    "lacks its owners and modes."
+                                  : "This file lacks its owner and mode.";
+        plain.correction = mu_arena_printf(
+            &at->all->r->arena,
+            "%s %s. 'x-muster: {mounts: {%s: copies}}' keeps it as it is.", at->target,
+            is_folder ? "becomes a read-only directory that hides the image's files, "
+                        "with the project's owners, modes and ignored files"
+                      : "gets the owner and the mode that it has in the project",
+            at->target);
+    }
+    return !cmp_keeps(at->all, at->a, plain);
+}
+
+/* ---- owners and modes ---- */
+
+static void put_owner_and_mode(const struct cmp_copy_place *at,
+                               struct cmp_node *file,
+                               const char *owner,
+                               unsigned mode)
+{
+    struct cmp_run *r = at->all->r;
+    cmp_put_text(r, file, "owner", mu_arena_strdup(&r->arena, owner));
+    if (!S_ISDIR(mode) && (mode & (S_ISUID | S_ISGID)) != 0) {
+        cmp_warn(r, at->entry,
+                 "%s loses the bits setuid and setgid. Put it into the image.",
+                 cmp_text(file, "path", ""));
+    }
+    /* In a definition, the mode 0 would mean the default. */
+    if (!S_ISLNK(mode)) {
+        cmp_put_text(
+            r, file, "mode",
+            mu_arena_printf(&r->arena, "%04o", (mode & 0777) != 0 ? mode & 0777 : 0400));
+    }
+}
+
+void cmp_copies_put_rights(const struct cmp_copy_place *at,
+                           struct cmp_node *file,
+                           const json_t *found)
+{
+    const json_t *old =
+        cli_find(cmp_carried_files(at->all, at->a), "path", cmp_text(file, "path", ""));
+    const char *owner = cli_text(found, "owner");
+    unsigned own_mode = (unsigned)cli_integer(found, "mode");
+    unsigned mode = (unsigned)cli_mode_to_deploy(
+        own_mode, json_is_true(json_object_get(found, "isTracked")), true);
+    unsigned old_mode =
+        S_ISLNK(mode) ? mode : (mode & S_IFMT) | mode_in(cli_text(old, "mode"));
+    /* Version 0.4.0 deployed the checkout's own mode, and an upgrade restarts nothing. */
+    bool is_as_deployed = own_mode != mode && ((old_mode ^ own_mode) & 0777) == 0 &&
+                          cli_is(old, "owner", owner);
+    /* Two people who apply the same commit must not restart the service in turn. */
+    if (json_object_get(old, "owner") != NULL &&
+        (old_mode != mode || !cli_is(old, "owner", owner)) &&
+        (is_as_deployed || ((S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
+                            is_of_checkout(at, found))) &&
+        (!cmp_rides_along(at->all, at->a, false) ||
+         cmp_files_must_wait(at->all, at->a))) {
+        owner = cli_text(old, "owner");
+        mode = old_mode;
+    }
+    put_owner_and_mode(at, file, owner, mode);
+}
+
+static bool names_owner(const struct cmp_node *entry)
+{
+    return cmp_get(entry, "uid") != NULL || cmp_get(entry, "gid") != NULL;
+}
+
+/* As under Compose, a value without a file belongs to root, unless the entry has ids. */
+static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node *file)
+{
+    struct cmp_run *r = at->all->r;
+    const char *owner =
+        mu_arena_printf(&r->arena, "%s:%s", cmp_text(at->entry, "uid", "0"),
+                        cmp_text(at->entry, "gid", "0"));
+    unsigned mode = mode_in(cmp_text(file, "mode", ""));
+    bool is_named = names_owner(at->entry);
+    uint32_t uid, gid;
+    if (!plug_file_owner_parse(owner, &uid, &gid)) {
+        cmp_error(r, at->entry, "'uid' and 'gid' must be numbers, not '%s'.", owner);
+        return;
+    }
+    struct cmp_default plain = plain_copy_at(at);
+    if (is_named) {
+        plain.instead = "'uid' and 'gid' have no effect.";
+        plain.correction =
+            mu_arena_printf(&r->arena, "%s gets the owner %s.", at->target, owner);
+    } else {
+        plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
+        plain.is_minor = !plain.is_requested;
+    }
+    /* The running service may read a closed file only because it owns it. */
+    if (plain.is_minor && (mode & S_IROTH) == 0 &&
+        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD) {
+        cmp_default_keep(at->all, at->a, plain);
+    } else if (!cmp_keeps(at->all, at->a, plain)) {
+        put_owner_and_mode(at, file, owner, mode);
+    }
+}
+
+void cmp_copies_put_declared(const struct cmp_copy_place *at,
+                             struct cmp_node *file,
+                             const char *path)
+{
+    struct cmp_run *r = at->all->r;
+    json_auto_t *scan = path != NULL ? cmp_copies_look(r, path) : NULL;
+    bool is_plain = cmp_is(cmp_wish(at->entry), "kind", "copies");
+    if (at->all->is_private && (is_plain ? names_owner(at->entry) : path == NULL)) {
+        put_written_rights(at, file);
+    } else if (cmp_copies_are_exact(at, scan)) {
+        cmp_copies_put_rights(at, file, json_object_get(scan, "top"));
+        if (names_owner(at->entry) || cmp_get(at->entry, "mode") != NULL) {
+            /* Compose warns too, because Swarm obeys these keys. */
+            cmp_warn(
+                r, at->entry,
+                "As under Compose, 'uid', 'gid' and 'mode' have no effect on a 'file'. "
+                "Change the file, or write 'x-muster: {mounts: {%s: copies}}'.",
+                at->target);
+        }
+    } else {
+        const char *list = "configs";
+        CMP_EACH(secret, cmp_get(at->a->service, "secrets"))
+        {
+            list = secret == at->entry ? "secrets" : list;
+        }
+        CMP_EACH(n, at->entry)
+        {
+            if (strcmp(n->key, "uid") == 0 || strcmp(n->key, "gid") == 0) {
+                cmp_warn(r, n,
+                         "'%s.%s' has no effect. The file belongs to the container's "
+                         "user. For another reader, leave 'mode' at 0444, or set the "
+                         "service's 'user'.",
+                         list, n->key);
+            }
+        }
+    }
+}
+
+/* ---- keys ---- */
+
+bool cmp_copies_look_secret(const struct cmp_node *file, const char *path)
+{
+    return (mode_in(cmp_text(file, "mode", "")) & S_IROTH) == 0 ||
+           cli_has_key_suffix(path);
+}
+
+/* A pipeline's checkout lacks the keys that git ignores. */
+void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
+                                  const struct cmp_node *files)
+{
+    size_t i;
+    const json_t *old;
+    json_array_foreach (cmp_carried_files(at->all, at->a), i, old) {
+        const char *path = cli_text(old, "path");
+        bool has_folder = false, has_key = false;
+        CMP_EACH(file, json_object_get(old, "secret") != NULL ? files : NULL)
+        {
+            has_folder |= cmp_lies_in(path, cmp_text(file, "path", ""));
+            has_key |= cmp_is(file, "path", path);
+        }
+        if (has_folder && !has_key) {
+            cmp_warn(at->all->r, at->entry,
+                     "The service loses %s, because this checkout lacks that file.",
+                     path);
+        }
+    }
+}

@@ -1,0 +1,15 @@
+/* What Docker Compose tells the engine about a container beyond the rows of keys.c. */
+#ifndef MU_CLI_COMPOSE_ENGINE_SETTINGS_H
+#define MU_CLI_COMPOSE_ENGINE_SETTINGS_H
+
+#include "cli/translate/apps.h"
+
+void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a);
+/* Refuse the key `at` unless the project's form and its cluster can do it. `parameter` is
+ * the one that the key needs, or NULL if all versions can do it. */
+void cmp_settings_require(struct cmp_apps *all,
+                          const struct cmp_app *a,
+                          const struct cmp_node *at,
+                          const char *parameter);
+
+#endif

@@ -1,0 +1,13 @@
+/* The health check of a service: its own, its image's, or that of a well-known database.
+ */
+#ifndef MU_CLI_COMPOSE_HEALTH_H
+#define MU_CLI_COMPOSE_HEALTH_H
+
+#include "cli/translate/apps.h"
+
+/* The app must have its port mappings. */
+void cmp_health_write(struct cmp_apps *all, struct cmp_app *a);
+/* Return true if the image has a HEALTHCHECK that counts, or may have one. */
+bool cmp_image_may_check(const struct cmp_apps *all, const struct cmp_app *a);
+
+#endif

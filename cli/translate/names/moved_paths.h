@@ -1,0 +1,35 @@
+/* Finds the volume of a relative path after the path has changed.
+ *
+ * A volume's name follows from the path that has created it. The stored descriptions tell
+ * which path has it now. A path takes over the volume of another one
+ *
+ * - if both are the same directory of the repository, because the Compose file has moved;
+ * - with --keep-mount-data, if it replaces the other one at the same target. The
+ *   service may have been removed in between, or be renamed at the same time.
+ *
+ * The key of a path is as in paths.c: ".", "./data", "../data" or "~/data". */
+#ifndef MU_CLI_COMPOSE_NAMES_MOVED_PATHS_H
+#define MU_CLI_COMPOSE_NAMES_MOVED_PATHS_H
+
+#include "cli/translate/apps.h"
+
+/* Zeroed: no path has moved. The maps live in the arena, and the keys of paths are their
+ * keys. */
+struct cmp_moved_paths {
+    struct cmp_node *mounted; /* the paths of the file */
+    struct cmp_node *volumes; /* -> the name of the volume */
+    struct cmp_node *former;  /* -> the key that the path had until this deploy */
+};
+
+/* The key of the absolute path `path`, seen from the absolute path `base`. */
+const char *cmp_path_key(struct cmp_run *r, const char *base, const char *path);
+
+/* Each entry of `volumes` that is a relative path must have the text "path_key". */
+void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out);
+/* The name of the path's volume, whether or not that exists. */
+const char *cmp_moved_paths_volume(const struct cmp_moved_paths *moved,
+                                   struct cmp_run *r,
+                                   const char *key,
+                                   bool is_file);
+
+#endif

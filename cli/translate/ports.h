@@ -1,0 +1,28 @@
+/* How services reach each other, and how users reach them.
+ *
+ * In Compose, a service's name leads to all ports of its container. In Muster, only the
+ * ports of the app are balanced and withdrawn, and outside the private network a name
+ * leads to no others. Most files do not declare them. So this module also takes ports
+ * from the values of other services, and from a list of well-known images. */
+#ifndef MU_CLI_COMPOSE_PORTS_H
+#define MU_CLI_COMPOSE_PORTS_H
+
+#include "cli/translate/apps.h"
+
+/* Find the ports and further names of all apps, and set their `calls`. The apps must
+ * have their files. */
+void cmp_ports_find(struct cmp_apps *all);
+/* Publish ports at other numbers: as the stored apps remember, and then as the values of
+ * --port say. */
+void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count);
+/* Let the finished app remember its moved ports. */
+void cmp_ports_label(struct cmp_app *a);
+/* The name of the port mapping, such as "tcp-80". */
+const char *cmp_port_name(struct cmp_run *r, const struct cmp_port *port);
+/* Write the port mappings, `expose` and the further names. */
+void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
+/* The index of the mapping that is open once a well-known database is ready, or -1 if
+ * the service is no such database, or may have settings that change that port. */
+int cmp_database_port(const struct cmp_app *a);
+
+#endif
