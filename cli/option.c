@@ -235,7 +235,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     /* `docker compose exec` uses the same letter. */
     [CLI_NO_TTY] = {"no-tty", 'T', NULL, CLI_NOTHING, "Do not allocate a pseudo-TTY."},
 #define VERB_FLAG(id, ...) [id] = {__VA_ARGS__},
-#include "cli/verbs/flags.inc"
+#include "cli/compose/flags.inc"
 #undef VERB_FLAG
 #define GUARD_FLAG(id, flag, text) [id] = {.name = (flag), .help = (text)},
 #include "cli/guards.inc"

@@ -111,7 +111,7 @@ enum cli_option {
     CLI_TTY,
     CLI_NO_TTY,
 #define VERB_FLAG(id, ...) id,
-#include "cli/verbs/flags.inc"
+#include "cli/compose/flags.inc"
 #undef VERB_FLAG
 #define GUARD_FLAG(id, ...) id,
 #include "cli/guards.inc"

@@ -1,6 +1,6 @@
 /* `muster compose`. See areas.h. */
+#include "cli/compose/dispatch.h"
 #include "cli/table/areas.h"
-#include "cli/verbs/dispatch.h"
 
 #define VERB .leading = before_verb, .fails_with_one = true, .run = verb_dispatch
 #define BUILDS CLI_BUILD, CLI_NO_BUILD, VERB_PULL, VERB_NO_DEPS, VERB_BUILD_ARG

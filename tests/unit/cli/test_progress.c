@@ -12,9 +12,9 @@
 
 #include "base/alloc.h"
 #include "base/utf8.h"
+#include "cli/compose/job_status.h"
 #include "cli/output/excerpt.h"
 #include "cli/projects/numbers.h"
-#include "cli/verbs/job_status.h"
 
 /* The caller owns the result. */
 static json_t *parse_with_single_quotes(const char *text)

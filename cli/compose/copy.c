@@ -1,0 +1,373 @@
+/* See copy.h. */
+#include "cli/compose/copy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/compose/instances.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/volumes/ends.h"
+#include "kit/program_call.h"
+#include "kit/tree.h"
+#include "os/beyond_posix.h"
+
+enum { LINKS_MAX = 40, COPY_DEPTH_MAX = 256 };
+
+struct copying {
+    struct cli_session *s;
+    struct cli_end from, to;
+    bool keeps_owners;
+};
+
+/* A path without links. `folder` is "" for the root, and the root itself has no name. */
+struct spot {
+    const char *folder, *name;
+    struct vf_entry entry;
+};
+
+static bool is_absent(const struct spot *at)
+{
+    return strcmp(at->entry.hash, VF_ABSENT) == 0;
+}
+
+static const char *path_of_spot(struct cli_end *e, const struct spot *at)
+{
+    return at->name[0] != '\0' ? mu_arena_printf(&e->arena, "%s/%s", at->folder, at->name)
+                               : "";
+}
+
+static int enter_folder(struct cli_end *e, const char *folder)
+{
+    folder = folder[0] != '\0' ? folder : "/";
+    if (e->folder != NULL && strcmp(e->folder, folder) != 0) {
+        (void)cli_end_flush(e);
+    }
+    e->folder = folder;
+    return e->status;
+}
+
+static int look_at_spot(struct cli_end *e, struct spot *at)
+{
+    struct cli_entries got = {0};
+    int status = enter_folder(e, at->folder);
+    status =
+        status != CLI_DONE
+            ? status
+            : cli_end_ask(
+                  e, &(struct vf_entry){.kind = VF_STAT, .path = at->name, .size = 1},
+                  &got);
+    if (status == CLI_DONE) {
+        at->entry = got.v[got.count - 1];
+    }
+    MU_VEC_RELEASE(&got);
+    return status;
+}
+
+static struct spot spot_of_folder(struct cli_end *e, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return (struct spot){
+        mu_arena_memdup(&e->arena, path, slash != NULL ? (size_t)(slash - path) : 0),
+        slash != NULL ? slash + 1 : "",
+        {.kind = VF_DIRECTORY}};
+}
+
+/* This machine may have folders on the way that the user cannot list. */
+static const char *begin_local_path(struct cli_end *e, const char *path, struct spot *at)
+{
+    size_t len = strlen(path);
+    while (len > 1 && path[len - 1] == '/') {
+        len--;
+    }
+    const char *slash = os_find_last(path, '/', len);
+    mu_auto_free char *above =
+        slash != NULL ? mu_xstrndup(path, (size_t)(slash + 1 - path)) : mu_xstrdup(".");
+    mu_auto_free char *real = realpath(above, NULL);
+    *at = spot_of_folder(e, mu_arena_strdup(&e->arena, real != NULL ? real : ""));
+    at->entry.kind = real != NULL ? VF_DIRECTORY : VF_OTHER;
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* Only the last name may be missing. */
+static int
+resolve_spot(struct cli_end *e, const char *path, bool follows, struct spot *at)
+{
+    *at = spot_of_folder(e, "");
+    const char *rest = e->task != NULL ? path : begin_local_path(e, path, at);
+    for (int links = 0; *(rest += strspn(rest, "/")) != '\0';) {
+        const char *name = mu_arena_memdup(&e->arena, rest, strcspn(rest, "/"));
+        rest += strlen(name);
+        if (at->entry.kind != VF_DIRECTORY || links > LINKS_MAX) {
+            cli_error(e->s, "'%s' is inside a directory that does not exist.", path);
+            return CLI_NOT_FOUND;
+        }
+        if (strcmp(name, "..") == 0) {
+            *at = spot_of_folder(e, at->folder);
+        } else if (strcmp(name, ".") != 0) {
+            *at = (struct spot){.folder = path_of_spot(e, at), .name = name};
+            if (look_at_spot(e, at) != CLI_DONE) {
+                return e->status;
+            }
+        }
+        if (at->entry.kind == VF_LINK && (follows || *rest != '\0')) {
+            rest = mu_arena_printf(&e->arena, "%s%s", at->entry.target, rest);
+            *at = spot_of_folder(e, rest[0] == '/' ? "" : at->folder);
+            links++;
+        }
+    }
+    /* After "." or "..", the mode and the owner are not known yet. */
+    struct spot inside = {.folder = path_of_spot(e, at), .name = ""};
+    if (at->entry.kind == VF_DIRECTORY && look_at_spot(e, &inside) == CLI_DONE) {
+        at->entry = inside.entry;
+    }
+    return e->status;
+}
+
+static int
+copy_spot(struct copying *c, const struct spot *from, struct spot to, int depth);
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is limited */
+static int copy_content(struct copying *c, const char *from, const char *to, int depth)
+{
+    struct cli_entries all = {0};
+    int status = enter_folder(&c->from, from);
+    status = status != CLI_DONE ? status : cli_end_list(&c->from, "", &all);
+    for (size_t i = 0; status == CLI_DONE && i < all.count; i++) {
+        const char *name = all.v[i].path;
+        struct spot target = {.folder = to, .name = name};
+        if (name[0] == '\0' || strchr(name, '/') != NULL || depth == COPY_DEPTH_MAX) {
+            cli_error(c->s, "'%s' in %s is not a valid name, or is nested too deeply.",
+                      name, from);
+            status = CLI_FAILED;
+        } else if (all.v[i].kind == VF_DIRECTORY) {
+            status = look_at_spot(&c->to, &target);
+        }
+        status = status != CLI_DONE ? status
+                                    : copy_spot(c, &(struct spot){from, name, all.v[i]},
+                                                target, depth + 1);
+    }
+    MU_VEC_RELEASE(&all);
+    return status;
+}
+
+/* A folder that exists keeps its owner and mode.
+ * NOLINTNEXTLINE(misc-no-recursion): the depth is limited */
+static int
+copy_spot(struct copying *c, const struct spot *from, struct spot to, int depth)
+{
+    struct vf_entry e = from->entry;
+    e.path = to.name;
+    e.uid = c->keeps_owners ? e.uid : geteuid();
+    e.gid = c->keeps_owners ? e.gid : getegid();
+    if (e.kind != VF_FILE && e.kind != VF_LINK && e.kind != VF_DIRECTORY) {
+        cli_hint(c->s, "Warning: '%s' is a socket, pipe or device, and is left out.",
+                 from->name);
+        return CLI_DONE;
+    }
+    /* An end keeps its failure, so only the last call of each is checked. */
+    (void)enter_folder(&c->to, to.folder);
+    if (e.kind != VF_DIRECTORY) {
+        (void)enter_folder(&c->from, from->folder);
+        return cli_end_copy(&c->from, from->name, &c->to, e);
+    }
+    bool is_new = to.entry.kind != VF_DIRECTORY;
+    struct vf_entry writable = e;
+    writable.mode |= S_IRWXU;
+    if (is_new) {
+        (void)cli_end_order(&c->to, &writable);
+    }
+    int status = cli_end_flush(&c->to);
+    status = status != CLI_DONE ? status
+                                : copy_content(c, path_of_spot(&c->from, from),
+                                               path_of_spot(&c->to, &to), depth);
+    if (status == CLI_DONE && is_new && writable.mode != e.mode) {
+        (void)enter_folder(&c->to, to.folder);
+        status = cli_end_order(&c->to, &e);
+    }
+    return status;
+}
+
+static int
+copy_path(struct copying *c, const char *source, const char *target, bool follows)
+{
+    struct spot from, to;
+    int status = resolve_spot(&c->from, source, follows, &from);
+    status = status != CLI_DONE ? status : resolve_spot(&c->to, target, true, &to);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (is_absent(&from)) {
+        cli_error(c->s, "There is no file or directory '%s'.", source);
+        return CLI_NOT_FOUND;
+    }
+    /* "FOLDER/." means its content. */
+    const char *name = basename(
+        mu_arena_strdup(&c->to.arena, source)); /* NOLINT(concurrency-mt-unsafe) */
+    bool is_content = strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || name[0] == '/';
+    bool is_folder = from.entry.kind == VF_DIRECTORY;
+    if (to.entry.kind == VF_DIRECTORY && !is_content) {
+        to = (struct spot){.folder = path_of_spot(&c->to, &to), .name = name};
+        status = look_at_spot(&c->to, &to);
+    } else if (to.entry.kind != VF_DIRECTORY &&
+               (is_folder ? !is_absent(&to) : target[strlen(target) - 1] == '/')) {
+        cli_error(c->s, "There is no directory '%s'.", target);
+        return CLI_FAILED;
+    }
+    /* Root would put a plain file in the place of /dev/null. */
+    if (status == CLI_DONE && to.entry.kind == VF_OTHER && !is_absent(&to)) {
+        cli_error(c->s, "'%s' is a socket, pipe or device. Name a file or a directory.",
+                  to.name);
+        return CLI_FAILED;
+    }
+    status = status != CLI_DONE ? status : copy_spot(c, &from, to, 0);
+    return status != CLI_DONE ? status : cli_end_flush(&c->to);
+}
+
+/* ---- the verb ---- */
+
+struct copy_wish {
+    const json_t *tasks;
+    const char *local, *inner;
+    bool is_inward, keeps_owners;
+};
+
+/* All instances get the files, and the first one gives them. */
+static int copy_with_tasks(struct verb *v, const struct copy_wish *w)
+{
+    int status = CLI_DONE;
+    for (size_t i = 0;
+         status == CLI_DONE && i < (w->is_inward ? json_array_size(w->tasks) : 1); i++) {
+        struct copying c = {v->s, {.s = v->s}, {.s = v->s}, w->keeps_owners};
+        (w->is_inward ? &c.to : &c.from)->task =
+            cli_text(json_array_get(w->tasks, i), "id");
+        status =
+            copy_path(&c, w->is_inward ? w->local : w->inner,
+                      w->is_inward ? w->inner : w->local, verb_has(v, VERB_FOLLOW_LINK));
+        if (status == CLI_DONE && c.to.has_lost_owners) {
+            cli_hint(v->s,
+                     "Warning: Some files have not kept their owners. That needs root.");
+        }
+        cli_end_release(&c.from);
+        cli_end_release(&c.to);
+    }
+    return status;
+}
+
+static int
+run_tar(struct cli_session *s, const char *folder, const char *action, const char *name)
+{
+    const char *const argv[] = {"tar", "--numeric-owner", action, "-", "--", name, NULL};
+    struct program_call call = {.argv = argv,
+                                .dir = folder,
+                                .input_fd = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3),
+                                .output_fd = STDOUT_FILENO,
+                                .errors_fd = STDERR_FILENO};
+    /* Otherwise the tar of macOS adds a file "._NAME" for each file with attributes.
+     * NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
+    (void)setenv("COPYFILE_DISABLE", "1", 1);
+    int rc = program_call(&call);
+    (void)close(call.input_fd); /* it was only read */
+    if (rc != 0) {
+        cli_error(s, "'-' needs tar, which has failed%s%s.", rc < 0 ? ": " : "",
+                  rc < 0 ? mu_strerror(rc) : "");
+    }
+    return rc == 0 ? CLI_DONE : CLI_FAILED;
+}
+
+/* The files of an archive pass through a folder of this machine. */
+static int copy_with_archive(struct verb *v, struct copy_wish w)
+{
+    struct mu_arena *arena = &v->texts.arena;
+    const char *above = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe) */
+    char *top = mu_arena_printf(arena, "%s/muster-cp-XXXXXX",
+                                above != NULL && above[0] != '\0' ? above : "/var/tmp");
+    if (mkdtemp(top) == NULL) {
+        cli_error(v->s, "Cannot make %s: %s. Set TMPDIR to another directory.", top,
+                  mu_strerror(-errno));
+        return CLI_FAILED;
+    }
+    const char *name =
+        basename(mu_arena_strdup(arena, w.inner)); /* NOLINT(concurrency-mt-unsafe) */
+    name = strcmp(name, "..") == 0 || name[0] == '/' ? "." : name;
+    const char *folder = mu_arena_printf(arena, "%s/files", top);
+    if (w.is_inward || strcmp(name, ".") != 0) {
+        (void)mkdir(folder, 0755); /* the next step reports a failure */
+    }
+    w.keeps_owners = true;
+    w.local = w.is_inward ? mu_arena_printf(arena, "%s/.", folder) : folder;
+    int status = w.is_inward ? run_tar(v->s, folder, "-xpf", NULL) : CLI_DONE;
+    status = status != CLI_DONE ? status : copy_with_tasks(v, &w);
+    if (status == CLI_DONE && !w.is_inward) {
+        status = run_tar(v->s, folder, "-cf", name);
+    }
+    if (plug_tree_remove(AT_FDCWD, top, NULL, NULL) < 0) {
+        cli_hint(v->s, "Warning: %s could not be removed.", top);
+    }
+    return status;
+}
+
+static bool names_service(const char *word)
+{
+    return word[0] != '.' && word[0] != '/' && strchr(word, ':') != NULL;
+}
+
+/* Under Docker Compose, the files would last until the container is recreated. */
+static void note_unless_in_volume(struct verb *v, const char *service, const char *inner)
+{
+    size_t i;
+    const char *id;
+    const json_t *volume;
+    if (verb_service_id(v, service, &id) != CLI_DONE) {
+        return;
+    }
+    mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *route = mu_xasprintf("/v2/apps%s", encoded);
+    json_auto_t *response = cli_peek_json(v->s, route);
+    mu_auto_free char *path = mu_xasprintf("/%s", inner + strspn(inner, "/"));
+    const json_t *container =
+        json_object_get(json_object_get(response, "app"), "container");
+    json_array_foreach (json_object_get(container, "volumes"), i, volume) {
+        if (cli_is_below(path, cli_text(volume, "containerPath"))) {
+            return;
+        }
+    }
+    cli_hint(
+        v->s,
+        "Note: Files outside the volumes of '%s' are lost when it restarts or stops, "
+        "because each start creates a new container.",
+        service);
+}
+
+int verb_copy(struct verb *v)
+{
+    const char *const *words = v->s->args.words.v;
+    bool is_inward = names_service(words[1]);
+    const char *remote = words[is_inward], *local = words[!is_inward],
+               *colon = strchr(remote, ':');
+    if (is_inward == names_service(words[0]) || local[0] == '\0' || colon[1] == '\0') {
+        cli_error(v->s, "Name one local path and one SERVICE:PATH. A local path with a "
+                        "colon must begin with a dot.");
+        return CLI_USAGE;
+    }
+    json_auto_t *tasks = NULL;
+    mu_auto_free char *service = mu_xstrndup(remote, (size_t)(colon - remote));
+    int status = verb_running_tasks(v, service, &tasks);
+    const struct copy_wish w = {tasks, local, colon + 1, is_inward,
+                                is_inward || verb_has(v, VERB_ARCHIVE)};
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = strcmp(local, "-") == 0 ? copy_with_archive(v, w) : copy_with_tasks(v, &w);
+    if (status == CLI_DONE && is_inward) {
+        note_unless_in_volume(v, service, w.inner);
+    }
+    return status;
+}

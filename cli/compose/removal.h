@@ -1,0 +1,13 @@
+/* `muster compose down --volumes`. The CLI names the services and the volumes that its
+ * files select. The leader deletes those that nothing else needs. */
+#ifndef MU_CLI_VERBS_REMOVAL_H
+#define MU_CLI_VERBS_REMOVAL_H
+
+#include "cli/compose/selection.h"
+
+/* `project` is the response of cli_project_get(). */
+int verb_remove(struct verb *v,
+                const json_t *project,
+                const struct verb_selection *selection);
+
+#endif

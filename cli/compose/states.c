@@ -1,0 +1,233 @@
+/* See states.h. */
+#include "cli/compose/states.h"
+
+#include <string.h>
+
+#include "cli/compose/removal.h"
+#include "cli/compose/selection.h"
+#include "cli/compose/unsent.h"
+#include "cli/connection/views.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/projects/requests.h"
+
+static bool has_stopped_app(const json_t *project)
+{
+    size_t i;
+    const json_t *app;
+    bool has = false;
+    json_array_foreach (json_object_get(project, "apps"), i, app) {
+        has |= json_is_true(json_object_get(app, "stopped"));
+    }
+    return has;
+}
+
+/* A folder's name may be that of a group which has nothing to do with its file. */
+int verb_check_project_is_meant(struct verb *v, const json_t *project)
+{
+    const char *given = cli_value(&v->s->args, VERB_PROJECT);
+    if ((given != NULL && given[0] != '\0') || cli_integer(project, "services") == 0 ||
+        json_is_true(json_object_get(project, "compose"))) {
+        return CLI_DONE;
+    }
+    cli_error(v->s,
+              "No app of %s comes from a Compose file. If you mean this group, begin "
+              "with 'muster compose -p %s'.",
+              v->group, v->group + 1);
+    return CLI_CONFLICT;
+}
+
+/* The time to end is a part of an instance's definition. More than --timeout does no
+ * harm, but less could cut a database's last write. No `apps` means all. */
+static int
+check_grace(struct verb *v, const json_t *project, const struct mu_strings *apps)
+{
+    size_t i;
+    const json_t *row;
+    if (!verb_has(v, VERB_GRACE)) {
+        return CLI_DONE;
+    }
+    uint64_t wanted = cli_count(&v->s->args, VERB_GRACE, 0), longest = 0;
+    json_array_foreach (json_object_get(project, "apps"), i, row) {
+        bool is_meant = apps->count == 0;
+        for (size_t k = 0; k < apps->count; k++) {
+            is_meant |= cli_is(row, "id", apps->v[k]);
+        }
+        if (!is_meant || cli_integer(row, "running") == 0 ||
+            json_is_true(json_object_get(row, "holder"))) {
+            continue;
+        }
+        json_auto_t *app = NULL;
+        int status = cli_view_app(v->s, cli_text(row, "id"), &app);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        uint64_t seconds = (uint64_t)cli_number(json_object_get(app, "definition"),
+                                                "taskKillGracePeriodSeconds");
+        if (seconds < wanted) {
+            cli_error(v->s,
+                      "--timeout cannot give '%s' more time than its stop_grace_period. "
+                      "Release a longer one, or leave the flag out.",
+                      verb_service_name(v, cli_text(row, "id")));
+            return CLI_CONFLICT;
+        }
+        longest = seconds > longest ? seconds : longest;
+    }
+    if (longest > wanted) {
+        cli_hint(v->s,
+                 "Warning: Despite --timeout, the services keep their stop_grace_period "
+                 "of up to %d s.",
+                 (int)longest);
+    }
+    return CLI_DONE;
+}
+
+static int report_no_work(struct verb *v, const char *action)
+{
+    bool starts = strcmp(action, "start") == 0;
+    if (starts || strcmp(action, "restart") == 0) {
+        (starts ? cli_error : cli_hint)(
+            v->s, "The project %s has nothing to %s. Use 'muster compose up'.",
+            v->group + 1, action);
+    } else {
+        cli_hint(v->s, "The project %s has nothing to stop.", v->group + 1);
+    }
+    if (v->s->wants_json) {
+        cli_print_json(v->s, json_pack("{sb}", "changed", false));
+    }
+    return starts ? CLI_NOT_FOUND : CLI_DONE;
+}
+
+/* As under Compose, a restart also starts the stopped services. */
+static int
+restart_selection(struct verb *v, const json_t *project, const struct mu_strings *apps)
+{
+    struct cli_session *s = v->s;
+    if (cli_is(project, "state", "down")) {
+        return report_no_work(v, "restart");
+    }
+    bool keeps_files = verb_has(v, VERB_KEEP_FILES) || verb_has(v, VERB_FORCE);
+    int status = keeps_files ? CLI_DONE : verb_check_unsent(v);
+    if (status == CLI_DONE) {
+        s->has_more_steps = has_stopped_app(project);
+        status = cli_project_act(s, v->group, "restart", apps);
+    }
+    if (status != CLI_DONE || !has_stopped_app(project)) {
+        return status;
+    }
+    s->wants_json = false;
+    s->out = s->err;
+    status = cli_project_act(s, v->group, "start", apps);
+    s->has_more_steps = false;
+    if (status == CLI_DONE) {
+        cli_say_done(s, true);
+    }
+    return status;
+}
+
+static int act_on_selection(struct verb *v,
+                            const json_t *project,
+                            const char *action,
+                            const struct verb_selection *selection)
+{
+    static const struct mu_strings all;
+    const struct mu_strings *apps = selection->is_whole ? &all : &selection->paths;
+    bool has_services = project != NULL && (selection->is_whole || apps->count > 0);
+    int status = has_services ? check_grace(v, project, apps) : CLI_DONE;
+    if (status != CLI_DONE) {
+        return status;
+    }
+    /* A volume may exist without its service, as after `run`. */
+    if (strcmp(action, "remove") == 0) {
+        return verb_remove(v, project, selection);
+    }
+    if (!has_services) {
+        return report_no_work(v, action);
+    }
+    return strcmp(action, "restart") == 0 ? restart_selection(v, project, apps)
+                                          : cli_project_act(v->s, v->group, action, apps);
+}
+
+/* The leader reports no project if it is hidden from the user, or if its name is too deep
+ * or too long to be tracked. "Nothing to stop" would then be a false success. */
+static int check_project_is_absent(struct verb *v)
+{
+    json_auto_t *apps = NULL;
+    int status = cli_project_check_permission(v->s, v->group);
+    status = status != CLI_DONE ? status : verb_read_apps(v, &apps);
+    if (status == CLI_DONE && json_array_size(apps) > 0) {
+        cli_error(v->s,
+                  "%s has services, but its name is too long or has too many parts for a "
+                  "project.",
+                  v->group + 1);
+        cli_hint(v->s, "Stop its services with 'muster app scale NAME 0'. Under a "
+                       "shorter name, the project would start with empty volumes.");
+        return CLI_FAILED;
+    }
+    return status;
+}
+
+static int change_state(struct verb *v, const char *action)
+{
+    json_auto_t *project = NULL;
+    int status = cli_project_get(v->s, v->group, false, &project);
+    if (status != CLI_DONE || v->s->lacks_route) {
+        return status != CLI_DONE ? status : cli_project_refuse_off(v->s);
+    }
+    status = project != NULL ? verb_check_project_is_meant(v, project)
+                             : check_project_is_absent(v);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    struct verb_selection selection;
+    status = verb_select(v, project, action, &selection);
+    if (status == CLI_DONE) {
+        status = act_on_selection(v, project, action, &selection);
+    }
+    mu_strings_release(&selection.paths);
+    return status;
+}
+
+/* A leader without the route would blame a deployer's role. */
+int verb_act(struct verb *v, const char *action, const struct mu_strings *apps)
+{
+    json_auto_t *project = NULL;
+    int status = cli_project_get(v->s, v->group, false, &project);
+    if (status != CLI_DONE || v->s->lacks_route) {
+        return status != CLI_DONE ? status : cli_project_refuse_off(v->s);
+    }
+    if (apps == NULL) {
+        status = verb_check_project_is_meant(v, project);
+        status = status != CLI_DONE ? status
+                                    : check_grace(v, project, &(struct mu_strings){0});
+    }
+    return status != CLI_DONE ? status : cli_project_act(v->s, v->group, action, apps);
+}
+
+int verb_down(struct verb *v)
+{
+    if (!verb_has(v, VERB_REMOVE_PROJECT)) {
+        return change_state(v, verb_has(v, VERB_VOLUMES) ? "remove" : "down");
+    }
+    if (v->wishes.service_count > 0) {
+        cli_error(v->s, "--remove-project takes no services. To remove some with their "
+                        "volumes, use --volumes.");
+        return CLI_USAGE;
+    }
+    return verb_act(v, "delete", NULL);
+}
+
+int verb_stop(struct verb *v)
+{
+    return change_state(v, "stop");
+}
+
+int verb_start(struct verb *v)
+{
+    return change_state(v, "start");
+}
+
+int verb_restart(struct verb *v)
+{
+    return change_state(v, "restart");
+}

@@ -1,0 +1,17 @@
+/* `muster compose down`, `stop`, `start` and `restart`. The leader does the work. */
+#ifndef MU_CLI_VERBS_STATES_H
+#define MU_CLI_VERBS_STATES_H
+
+#include "cli/compose/project.h"
+
+/* As cli_project_act(). */
+int verb_act(struct verb *v, const char *action, const struct mu_strings *apps);
+int verb_down(struct verb *v);
+int verb_stop(struct verb *v);
+int verb_start(struct verb *v);
+int verb_restart(struct verb *v);
+
+/* Refuse a group without Compose services, unless -p names it. */
+int verb_check_project_is_meant(struct verb *v, const json_t *project);
+
+#endif

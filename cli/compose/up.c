@@ -1,0 +1,244 @@
+/* See up.h. */
+#include "cli/compose/up.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "cli/apply/apply.h"
+#include "cli/apply/diff.h"
+#include "cli/apply/diff_text.h"
+#include "cli/apply/submission.h"
+#include "cli/commands/progress.h"
+#include "cli/compose/health.h"
+#include "cli/compose/images.h"
+#include "cli/compose/job_status.h"
+#include "cli/compose/logs.h"
+#include "cli/compose/states.h"
+#include "cli/compose/summary.h"
+#include "cli/connection/addresses.h"
+#include "cli/definition.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/jobs/runs.h"
+#include "cli/logs/merged.h"
+#include "cli/logs/writers.h"
+#include "cli/projects/requests.h"
+
+static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *project)
+{
+    const char *text;
+    verb_edit_builds(arg, r, project);
+    for (size_t i = 0; (text = verb_value_at(arg, VERB_SCALE, i)) != NULL; i++) {
+        uint64_t count;
+        size_t len = strcspn(text, "=");
+        struct cmp_node *service = cmp_member(cmp_get(project->root, "services"),
+                                              mu_arena_memdup(&r->arena, text, len));
+        if (service == NULL || text[len] == '\0' ||
+            mu_parse_u64(text + len + 1, &count, NULL) < 0) {
+            cmp_error(r, NULL,
+                      "--scale: '%s' is not SERVICE=N with a service of the project.",
+                      text);
+        } else if (cmp_is(service, "deploy.mode", "global") ||
+                   cmp_get(service, "x-muster.autoscale") != NULL ||
+                   cmp_get(service, "x-muster.instances") != NULL) {
+            cmp_error(r, service,
+                      "--scale cannot change '%s', whose 'mode' or 'x-muster' decides "
+                      "its instances.",
+                      service->key);
+        } else {
+            cmp_remove(service, cmp_member(service, "scale"));
+            cmp_put_text(r, cmp_map_at(r, service, "deploy"), "replicas", text + len + 1);
+        }
+    }
+}
+
+/* For --force-recreate: restart the services that the apply has left running. */
+static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *running)
+{
+    size_t i;
+    const json_t *app;
+    struct mu_strings due = {0};
+    json_auto_t *named = verb_chosen_services(v, false);
+    json_array_foreach (json_object_get(diff, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        if ((!cli_is(app, "action", "none") && !cli_is(app, "action", "update") &&
+             !cli_is(app, "action", "redeploy")) ||
+            json_array_size(json_object_get(app, "replaces")) > 0) {
+            continue;
+        }
+        if (verb_has(v, VERB_RECREATE) && json_object_get(running, id) != NULL &&
+            json_object_get(named, verb_service_name(v, id)) != NULL) {
+            mu_strings_add(&due, id);
+        }
+    }
+    int status = CLI_DONE;
+    if (due.count > 0) {
+        v->s->wants_json = false;
+        v->s->out = v->s->err;
+        status = verb_act(v, "restart", &due);
+    }
+    mu_strings_release(&due);
+    return status;
+}
+
+/* ---- attached ---- */
+
+struct attachment {
+    struct verb *v;
+    const char *deployment; /* NULL after its end */
+    struct cli_log_wish wish;
+};
+
+static void note_known_task(void *arg, const struct cli_writer *w)
+{
+    (void)json_object_set_new(arg, w->task, json_true());
+}
+
+/* The command ends if its release fails, or when no service runs any more. */
+static int look_while_attached(void *arg)
+{
+    struct attachment *a = arg;
+    struct cli_session *s = a->v->s;
+    if (a->deployment != NULL) {
+        json_auto_t *outcome = verb_glance(s, "/muster/deployments/", a->deployment);
+        const json_t *failure = json_object_get(outcome, "failure");
+        if (failure != NULL) {
+            cli_announce_failure(s, a->deployment, failure);
+            return CLI_FAILED;
+        }
+        if (outcome == NULL || cli_is(outcome, "result", "running")) {
+            return CLI_LOOK_AGAIN;
+        }
+        a->deployment = NULL;
+    }
+    size_t i;
+    const json_t *row;
+    json_auto_t *answer = verb_glance(s, "/muster/apps?group=", a->v->group);
+    bool goes_on = answer == NULL;
+    json_array_foreach (json_object_get(answer, "apps"), i, row) {
+        for (size_t k = 0; k < a->wish.paths.count; k++) {
+            goes_on |= cli_is_below(cli_text(row, "id"), a->wish.paths.v[k]) &&
+                       cli_integer(row, "instances") > 0 &&
+                       !cli_is(row, "status", "finished");
+        }
+    }
+    return goes_on ? CLI_LOOK_AGAIN : CLI_DONE;
+}
+
+/* ---- the verb ---- */
+
+int verb_diff(struct verb *v)
+{
+    v->wishes.edit = edit_for_up;
+    v->wishes.arg = v;
+    v->s->out = v->out;
+    return cli_diff(v->s);
+}
+
+static bool is_cron_service(const struct verb *v, const char *name)
+{
+    const json_t *services =
+        json_object_get(json_object_get(v->outline, "config"), "services");
+    const json_t *own = json_object_get(json_object_get(services, name), "x-muster");
+    const json_t *schedule = json_object_get(own, "schedule");
+    return schedule != NULL && !json_is_null(schedule);
+}
+
+/* No release runs a job without a service that waits for it. */
+static int run_named_jobs(struct verb *v, const struct cli_applied *applied)
+{
+    int status = CLI_DONE;
+    for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
+        mu_auto_free char *job = cli_job_id(
+            cli_text(json_object_get(v->outline, "ids"), v->wishes.services[i]));
+        if (cli_find(json_object_get(applied->job_diff, "jobs"), "id", job) != NULL &&
+            cli_diff_app_with_job(applied->diff, job) == NULL &&
+            !is_cron_service(v, v->wishes.services[i])) {
+            v->s->wants_json = false;
+            v->s->out = v->s->err;
+            status = cli_run_and_follow(v->s, job, NULL, NULL);
+        }
+        if (status != CLI_DONE && status != CLI_INTERRUPTED) {
+            cli_submission_report_failure(v->s, applied->release, job);
+        }
+    }
+    return status;
+}
+
+static int release_and_follow(struct verb *v, const json_t *running, bool attaches)
+{
+    struct cli_session *s = v->s;
+    struct cli_applied applied = {0};
+    json_auto_t *known = json_object();
+    struct attachment a = {
+        .v = v,
+        .wish = {
+            .follows = true, .known = known, .look = look_while_attached, .arg = &a}};
+    int status = verb_fill_log_wish(v, &a.wish);
+    if (status == CLI_DONE && attaches) {
+        status = cli_writers_each(s, &a.wish.paths, false, note_known_task, known);
+    }
+    s->skips_watch = !verb_has(v, VERB_WAIT);
+    s->is_brief = !s->is_verbose;
+    s->has_more_steps = true;
+    status = status != CLI_DONE ? status : cli_apply_and_tell(v->s, &applied);
+    status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
+    status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
+    if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {
+        status = verb_await_health(v, applied.release);
+    }
+    if (status == CLI_DONE) {
+        verb_warn_of_quota(v);
+    }
+    if (status == CLI_DONE && !verb_has(v, CLI_JSON)) {
+        verb_print_summary(v, &applied);
+    }
+    if (status == CLI_DONE && attaches) {
+        a.deployment = json_string_value(applied.deployment);
+        s->out = v->out;
+        s->err = v->err;
+        status = cli_merged_logs(s, &a.wish);
+        if (status == CLI_INTERRUPTED) {
+            cli_hint(s,
+                     "Detached. The services keep running until 'muster compose stop'.");
+        }
+    }
+    cli_applied_release(&applied);
+    mu_strings_release(&a.wish.paths);
+    return status;
+}
+
+int verb_up(struct verb *v)
+{
+    bool is_dry = verb_has(v, CLI_DRY_RUN);
+    bool attaches = !verb_has(v, VERB_DETACH) && !verb_has(v, VERB_WAIT) && !is_dry;
+    if (verb_has(v, VERB_RECREATE) && (verb_has(v, VERB_NO_RECREATE) || is_dry)) {
+        cli_error(v->s, "Give --force-recreate or %s, not both.",
+                  is_dry ? "--dry-run" : "--no-recreate");
+        return CLI_USAGE;
+    }
+    if (attaches && v->s->wants_json) {
+        cli_error(v->s, "--json needs -d or --wait.");
+        return CLI_USAGE;
+    }
+    json_auto_t *running = NULL;
+    bool needs_apps = verb_has(v, VERB_RECREATE) || verb_has(v, VERB_NO_RECREATE);
+    int status = needs_apps ? verb_running_apps(v, &running) : CLI_DONE;
+    v->wishes.untouched = verb_has(v, VERB_NO_RECREATE) ? running : NULL;
+    v->wishes.edit = edit_for_up;
+    v->wishes.arg = v;
+    if (v->wishes.untouched != NULL && verb_has(v, VERB_SCALE)) {
+        cli_error(v->s, "--no-recreate would keep --scale from the running services. Use "
+                        "'muster compose scale'.");
+        return CLI_USAGE;
+    }
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (is_dry) {
+        status = verb_diff(v);
+        return status == CLI_DIFFERENT ? CLI_DONE : status;
+    }
+    return release_and_follow(v, running, attaches);
+}

@@ -1,9 +1,0 @@
-/* `muster compose exec`. */
-#ifndef MU_CLI_VERBS_EXEC_H
-#define MU_CLI_VERBS_EXEC_H
-
-#include "cli/verbs/project.h"
-
-int verb_exec(struct verb *v);
-
-#endif
