@@ -1,7 +1,7 @@
 /* The verbs that run a command of `muster app` or `muster volume` on the project, or on
  * one of its services. They only translate the arguments. */
-#ifndef MU_CLI_VERBS_ALIASES_H
-#define MU_CLI_VERBS_ALIASES_H
+#ifndef MU_CLI_COMPOSE_ALIASES_H
+#define MU_CLI_COMPOSE_ALIASES_H
 
 #include "cli/compose/project.h"
 

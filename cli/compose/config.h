@@ -1,6 +1,6 @@
 /* `muster compose config`. It asks no cluster. */
-#ifndef MU_CLI_VERBS_CONFIG_H
-#define MU_CLI_VERBS_CONFIG_H
+#ifndef MU_CLI_COMPOSE_CONFIG_H
+#define MU_CLI_COMPOSE_CONFIG_H
 
 #include "cli/compose/project.h"
 

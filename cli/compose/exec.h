@@ -1,6 +1,6 @@
 /* `muster compose exec`. */
-#ifndef MU_CLI_VERBS_EXEC_H
-#define MU_CLI_VERBS_EXEC_H
+#ifndef MU_CLI_COMPOSE_EXEC_H
+#define MU_CLI_COMPOSE_EXEC_H
 
 #include "cli/compose/project.h"
 

@@ -1,8 +1,8 @@
 /* The last step of `up --wait`. A release can succeed with an unhealthy service, and
  * leaves unchanged services out. So this looks at each selected service, as Docker
  * Compose does. */
-#ifndef MU_CLI_VERBS_HEALTH_H
-#define MU_CLI_VERBS_HEALTH_H
+#ifndef MU_CLI_COMPOSE_HEALTH_H
+#define MU_CLI_COMPOSE_HEALTH_H
 
 #include "cli/compose/project.h"
 

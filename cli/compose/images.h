@@ -1,9 +1,9 @@
 /* `muster compose pull` and `build`.
  *
  * `pull` lets one host pull, and stores the digests in the project. The next `up` deploys
- * them (compose/digests.h). */
-#ifndef MU_CLI_VERBS_IMAGES_H
-#define MU_CLI_VERBS_IMAGES_H
+ * them (translate/digests.h). */
+#ifndef MU_CLI_COMPOSE_IMAGES_H
+#define MU_CLI_COMPOSE_IMAGES_H
 
 #include "cli/compose/project.h"
 

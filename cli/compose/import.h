@@ -1,7 +1,7 @@
 /* `muster compose variables import`, and the records that tell which variables came from
  * which file (cli/translate/reading/imports.h). `secrets` is from verb_stored_list(). */
-#ifndef MU_CLI_VERBS_IMPORT_H
-#define MU_CLI_VERBS_IMPORT_H
+#ifndef MU_CLI_COMPOSE_IMPORT_H
+#define MU_CLI_COMPOSE_IMPORT_H
 
 #include "cli/compose/project.h"
 

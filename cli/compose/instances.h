@@ -1,6 +1,6 @@
 /* The tasks of a service, as Compose would number its containers. */
-#ifndef MU_CLI_VERBS_INSTANCES_H
-#define MU_CLI_VERBS_INSTANCES_H
+#ifndef MU_CLI_COMPOSE_INSTANCES_H
+#define MU_CLI_COMPOSE_INSTANCES_H
 
 #include "cli/compose/project.h"
 

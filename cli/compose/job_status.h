@@ -1,7 +1,7 @@
 /* The state of a service that is a job, in the words of `ps` and `why`, and the warning
  * of `up` about a cron job that cannot start. */
-#ifndef MU_CLI_VERBS_JOB_STATUS_H
-#define MU_CLI_VERBS_JOB_STATUS_H
+#ifndef MU_CLI_COMPOSE_JOB_STATUS_H
+#define MU_CLI_COMPOSE_JOB_STATUS_H
 
 #include "cli/compose/project.h"
 

@@ -1,6 +1,6 @@
 /* `muster compose ls` and `ps`. Their rows have the members of Docker Compose. */
-#ifndef MU_CLI_VERBS_LISTS_H
-#define MU_CLI_VERBS_LISTS_H
+#ifndef MU_CLI_COMPOSE_LISTS_H
+#define MU_CLI_COMPOSE_LISTS_H
 
 #include "cli/compose/project.h"
 

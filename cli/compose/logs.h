@@ -1,6 +1,6 @@
 /* `muster compose logs`, and the output of `up`. */
-#ifndef MU_CLI_VERBS_LOGS_H
-#define MU_CLI_VERBS_LOGS_H
+#ifndef MU_CLI_COMPOSE_LOGS_H
+#define MU_CLI_COMPOSE_LOGS_H
 
 #include "cli/compose/project.h"
 

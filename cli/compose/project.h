@@ -4,8 +4,8 @@
  * its options, and `wishes`. Each function in this folder that returns an int prints its
  * errors and returns an exit status. dispatch.c turns that into the one of Docker
  * Compose. */
-#ifndef MU_CLI_VERBS_PROJECT_H
-#define MU_CLI_VERBS_PROJECT_H
+#ifndef MU_CLI_COMPOSE_PROJECT_H
+#define MU_CLI_COMPOSE_PROJECT_H
 
 #include <muster/task.h>
 

@@ -1,7 +1,7 @@
 /* `muster compose down --volumes`. The CLI names the services and the volumes that its
  * files select. The leader deletes those that nothing else needs. */
-#ifndef MU_CLI_VERBS_REMOVAL_H
-#define MU_CLI_VERBS_REMOVAL_H
+#ifndef MU_CLI_COMPOSE_REMOVAL_H
+#define MU_CLI_COMPOSE_REMOVAL_H
 
 #include "cli/compose/selection.h"
 

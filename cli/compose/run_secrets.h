@@ -1,7 +1,7 @@
 /* Gives `compose run` the secrets of this checkout without changing those of the deployed
  * project. A value that differs is stored under a name of its own, for this run only. */
-#ifndef MU_CLI_VERBS_RUN_SECRETS_H
-#define MU_CLI_VERBS_RUN_SECRETS_H
+#ifndef MU_CLI_COMPOSE_RUN_SECRETS_H
+#define MU_CLI_COMPOSE_RUN_SECRETS_H
 
 #include "cli/compose/project.h"
 

@@ -1,8 +1,8 @@
 /* The apps and jobs of a project that the files, the profiles and the arguments of
  * `down`, `stop`, `start` or `restart` select, as under Docker Compose. Without files and
  * arguments, that is the whole project. */
-#ifndef MU_CLI_VERBS_SELECTION_H
-#define MU_CLI_VERBS_SELECTION_H
+#ifndef MU_CLI_COMPOSE_SELECTION_H
+#define MU_CLI_COMPOSE_SELECTION_H
 
 #include "cli/compose/project.h"
 

@@ -1,6 +1,6 @@
 /* `muster compose down`, `stop`, `start` and `restart`. The leader does the work. */
-#ifndef MU_CLI_VERBS_STATES_H
-#define MU_CLI_VERBS_STATES_H
+#ifndef MU_CLI_COMPOSE_STATES_H
+#define MU_CLI_COMPOSE_STATES_H
 
 #include "cli/compose/project.h"
 

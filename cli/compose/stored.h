@@ -1,7 +1,7 @@
 /* `muster compose variables` and `logout`: the values that the cluster stores for a
  * project. Neither verb prints a value or restarts a service. */
-#ifndef MU_CLI_VERBS_STORED_H
-#define MU_CLI_VERBS_STORED_H
+#ifndef MU_CLI_COMPOSE_STORED_H
+#define MU_CLI_COMPOSE_STORED_H
 
 #include "cli/compose/project.h"
 

@@ -1,7 +1,7 @@
 /* The end of a successful `compose up`: one line for each selected service, with its
  * state, hosts, URLs and volumes, and then "Done". */
-#ifndef MU_CLI_VERBS_SUMMARY_H
-#define MU_CLI_VERBS_SUMMARY_H
+#ifndef MU_CLI_COMPOSE_SUMMARY_H
+#define MU_CLI_COMPOSE_SUMMARY_H
 
 #include "cli/compose/project.h"
 

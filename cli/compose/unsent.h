@@ -1,8 +1,8 @@
 /* Compares the local files that the selected services mount with the deployed copies.
  * Under Docker Compose, a restarted service reads an edited file. Here only `up` sends
  * it. The comparison builds nothing, pulls nothing and changes nothing. */
-#ifndef MU_CLI_VERBS_UNSENT_H
-#define MU_CLI_VERBS_UNSENT_H
+#ifndef MU_CLI_COMPOSE_UNSENT_H
+#define MU_CLI_COMPOSE_UNSENT_H
 
 #include "cli/compose/project.h"
 

@@ -1,6 +1,6 @@
 /* `muster compose up`: an apply, perhaps a restart, and the output. */
-#ifndef MU_CLI_VERBS_UP_H
-#define MU_CLI_VERBS_UP_H
+#ifndef MU_CLI_COMPOSE_UP_H
+#define MU_CLI_COMPOSE_UP_H
 
 #include "cli/compose/project.h"
 

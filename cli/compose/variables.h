@@ -1,7 +1,7 @@
 /* Checks, stores and lists the secrets that hold a project's variables, for the verbs in
  * stored.h and import.h. `directory` is one of apps/project_secrets.h. */
-#ifndef MU_CLI_VERBS_VARIABLES_H
-#define MU_CLI_VERBS_VARIABLES_H
+#ifndef MU_CLI_COMPOSE_VARIABLES_H
+#define MU_CLI_COMPOSE_VARIABLES_H
 
 #include "cli/compose/project.h"
 

@@ -1,7 +1,7 @@
 /* The text of `muster compose why`. With --json or --verbose, the verb prints what
  * `muster app why` prints instead. */
-#ifndef MU_CLI_VERBS_WHY_H
-#define MU_CLI_VERBS_WHY_H
+#ifndef MU_CLI_COMPOSE_WHY_H
+#define MU_CLI_COMPOSE_WHY_H
 
 #include "cli/compose/project.h"
 

@@ -1,6 +1,6 @@
 /* The apps that the services of a project become, while they are being built. */
-#ifndef MU_CLI_COMPOSE_APPS_H
-#define MU_CLI_COMPOSE_APPS_H
+#ifndef MU_CLI_TRANSLATE_APPS_H
+#define MU_CLI_TRANSLATE_APPS_H
 
 #include "base/vec.h"
 #include "cli/translate/stack.h"

@@ -1,8 +1,8 @@
 /* `backup` in the `x-muster` of volumes and services. A backup belongs to an app, and
  * covers all its volumes. So that of a volume goes to the app or holder that has it.
  * That of a service also goes to the holders of its folders and shared volumes. */
-#ifndef MU_CLI_COMPOSE_BACKUPS_H
-#define MU_CLI_COMPOSE_BACKUPS_H
+#ifndef MU_CLI_TRANSLATE_BACKUPS_H
+#define MU_CLI_TRANSLATE_BACKUPS_H
 
 #include "cli/translate/apps.h"
 

@@ -3,8 +3,8 @@
  *
  * paths.c chooses these mounts and packs them. mounts.c writes each one as an entry of
  * `files` with `blob`, followed by its key files as secrets. */
-#ifndef MU_CLI_COMPOSE_BLOBS_H
-#define MU_CLI_COMPOSE_BLOBS_H
+#ifndef MU_CLI_TRANSLATE_BLOBS_H
+#define MU_CLI_TRANSLATE_BLOBS_H
 
 #include "cli/translate/copies.h"
 #include "containers/images/packed.h"

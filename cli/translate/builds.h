@@ -1,7 +1,7 @@
 /* The key `build`: which services are built, and with which options of `docker build`.
  * The request's callback does the work. */
-#ifndef MU_CLI_COMPOSE_BUILDS_H
-#define MU_CLI_COMPOSE_BUILDS_H
+#ifndef MU_CLI_TRANSLATE_BUILDS_H
+#define MU_CLI_TRANSLATE_BUILDS_H
 
 #include "cli/translate/apps.h"
 #include "cli/translate/reading/project.h"

@@ -4,8 +4,8 @@
  *
  * Nothing here may choose a setting, or a line that leaves the file would stay in force.
  */
-#ifndef MU_CLI_COMPOSE_CARRIED_H
-#define MU_CLI_COMPOSE_CARRIED_H
+#ifndef MU_CLI_TRANSLATE_CARRIED_H
+#define MU_CLI_TRANSLATE_CARRIED_H
 
 #include "cli/translate/apps.h"
 

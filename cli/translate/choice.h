@@ -1,7 +1,7 @@
 /* Chooses the form of a project (networks.h) from --network, from the apps that the
  * masters have stored, and from the state of the private network. */
-#ifndef MU_CLI_COMPOSE_CHOICE_H
-#define MU_CLI_COMPOSE_CHOICE_H
+#ifndef MU_CLI_TRANSLATE_CHOICE_H
+#define MU_CLI_TRANSLATE_CHOICE_H
 
 #include "cli/translate/apps.h"
 

@@ -1,7 +1,7 @@
 /* Compose files for the commands: `muster convert`, and the reading that `muster apply`
  * and `muster diff` use. */
-#ifndef MU_CLI_COMPOSE_COMPOSE_H
-#define MU_CLI_COMPOSE_COMPOSE_H
+#ifndef MU_CLI_TRANSLATE_COMPOSE_H
+#define MU_CLI_TRANSLATE_COMPOSE_H
 
 #include <stdbool.h>
 #include <stddef.h>

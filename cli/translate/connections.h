@@ -1,7 +1,7 @@
 /* Makes the private network behave like a network of Docker: connections without a proxy,
  * networks that join projects, fixed addresses, and a service's own name servers. */
-#ifndef MU_CLI_COMPOSE_CONNECTIONS_H
-#define MU_CLI_COMPOSE_CONNECTIONS_H
+#ifndef MU_CLI_TRANSLATE_CONNECTIONS_H
+#define MU_CLI_TRANSLATE_CONNECTIONS_H
 
 #include "cli/translate/apps.h"
 

@@ -5,8 +5,8 @@
  * form has, what version 0.3.0 can run, and what the kind `copies` asks for.
  *
  * A `scan` is an answer of `scan` in struct cmp_world. */
-#ifndef MU_CLI_COMPOSE_COPIES_H
-#define MU_CLI_COMPOSE_COPIES_H
+#ifndef MU_CLI_TRANSLATE_COPIES_H
+#define MU_CLI_TRANSLATE_COPIES_H
 
 #include "cli/translate/apps.h"
 

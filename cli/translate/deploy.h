@@ -1,7 +1,7 @@
 /* Translates how many instances a service has, what they may use, where they run, and how
  * they are updated. */
-#ifndef MU_CLI_COMPOSE_DEPLOY_H
-#define MU_CLI_COMPOSE_DEPLOY_H
+#ifndef MU_CLI_TRANSLATE_DEPLOY_H
+#define MU_CLI_TRANSLATE_DEPLOY_H
 
 #include "cli/translate/apps.h"
 

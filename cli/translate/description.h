@@ -2,8 +2,8 @@
  * guards and for later commands (docs/design/services.md).
  *
  * It states only what the definition does not show. The leader adds the other mounts. */
-#ifndef MU_CLI_COMPOSE_DESCRIPTION_H
-#define MU_CLI_COMPOSE_DESCRIPTION_H
+#ifndef MU_CLI_TRANSLATE_DESCRIPTION_H
+#define MU_CLI_TRANSLATE_DESCRIPTION_H
 
 #include "cli/translate/apps.h"
 

@@ -1,8 +1,8 @@
 /* Pulls the images that a deploy must look up, for `apply`, `diff` and `compose up`, and
  * sends their digests. The leader chooses all other digests from the project's image
  * table (plugins/extension/projects/images/table.h). */
-#ifndef MU_CLI_COMPOSE_DIGESTS_H
-#define MU_CLI_COMPOSE_DIGESTS_H
+#ifndef MU_CLI_TRANSLATE_DIGESTS_H
+#define MU_CLI_TRANSLATE_DIGESTS_H
 
 #include "cli/translate/choice.h"
 

@@ -1,7 +1,7 @@
 /* Asks the cluster what the images of a private project declare, and sets `image_facts`
  * of its apps. First it chooses the digests (digests.h), in both network forms. */
-#ifndef MU_CLI_COMPOSE_FACTS_H
-#define MU_CLI_COMPOSE_FACTS_H
+#ifndef MU_CLI_TRANSLATE_FACTS_H
+#define MU_CLI_TRANSLATE_FACTS_H
 
 #include "cli/translate/apps.h"
 

@@ -1,7 +1,7 @@
 /* The health check of a service: its own, its image's, or that of a well-known database.
  */
-#ifndef MU_CLI_COMPOSE_HEALTH_H
-#define MU_CLI_COMPOSE_HEALTH_H
+#ifndef MU_CLI_TRANSLATE_HEALTH_H
+#define MU_CLI_TRANSLATE_HEALTH_H
 
 #include "cli/translate/apps.h"
 

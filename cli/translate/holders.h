@@ -4,8 +4,8 @@
  * A volume stays with the app that has it, and other services borrow it. A new volume of
  * one service is that service's own. Other new volumes go to a holder: an app without a
  * task, one for each set of services that their volumes tie to one host. */
-#ifndef MU_CLI_COMPOSE_HOLDERS_H
-#define MU_CLI_COMPOSE_HOLDERS_H
+#ifndef MU_CLI_TRANSLATE_HOLDERS_H
+#define MU_CLI_TRANSLATE_HOLDERS_H
 
 #include "apps/applying/owners.h"
 #include "cli/translate/apps.h"

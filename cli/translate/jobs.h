@@ -1,7 +1,7 @@
 /* A service becomes a job if it has a schedule, or if another one waits for its exit. It
  * is built as an app first, and then put into the form of a job. */
-#ifndef MU_CLI_COMPOSE_JOBS_H
-#define MU_CLI_COMPOSE_JOBS_H
+#ifndef MU_CLI_TRANSLATE_JOBS_H
+#define MU_CLI_TRANSLATE_JOBS_H
 
 #include "cli/translate/apps.h"
 

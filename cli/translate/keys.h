@@ -1,8 +1,8 @@
 /* The table of all keys of the Compose specification: the form of each value, and what
  * Muster does with it. docs/reference/compose.md lists the same keys, and
  * tests/integration/test_compose.py compares the two. */
-#ifndef MU_CLI_COMPOSE_KEYS_H
-#define MU_CLI_COMPOSE_KEYS_H
+#ifndef MU_CLI_TRANSLATE_KEYS_H
+#define MU_CLI_TRANSLATE_KEYS_H
 
 #include <stdbool.h>
 #include <stddef.h>

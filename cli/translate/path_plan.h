@@ -1,7 +1,7 @@
 /* What is known of the relative paths of a project. paths.c fills the plan, and
  * path_results.c carries it out. */
-#ifndef MU_CLI_COMPOSE_PATH_PLAN_H
-#define MU_CLI_COMPOSE_PATH_PLAN_H
+#ifndef MU_CLI_TRANSLATE_PATH_PLAN_H
+#define MU_CLI_TRANSLATE_PATH_PLAN_H
 
 #include "cli/translate/apps.h"
 #include "cli/translate/copies.h"

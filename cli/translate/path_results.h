@@ -1,6 +1,6 @@
 /* Turns the plan of the relative paths into volumes, mounts, labels and messages. */
-#ifndef MU_CLI_COMPOSE_PATH_RESULTS_H
-#define MU_CLI_COMPOSE_PATH_RESULTS_H
+#ifndef MU_CLI_TRANSLATE_PATH_RESULTS_H
+#define MU_CLI_TRANSLATE_PATH_RESULTS_H
 
 #include "cli/translate/path_plan.h"
 

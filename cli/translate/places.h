@@ -1,7 +1,7 @@
 /* Remembers where a service has each setting (rights/settings.h), and in which words, so
  * that the masters' refusal can quote that line of the file. */
-#ifndef MU_CLI_COMPOSE_PLACES_H
-#define MU_CLI_COMPOSE_PLACES_H
+#ifndef MU_CLI_TRANSLATE_PLACES_H
+#define MU_CLI_TRANSLATE_PLACES_H
 
 #include "cli/translate/apps.h"
 

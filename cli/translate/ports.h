@@ -4,8 +4,8 @@
  * ports of the app are balanced and withdrawn, and outside the private network a name
  * leads to no others. Most files do not declare them. So this module also takes ports
  * from the values of other services, and from a list of well-known images. */
-#ifndef MU_CLI_COMPOSE_PORTS_H
-#define MU_CLI_COMPOSE_PORTS_H
+#ifndef MU_CLI_TRANSLATE_PORTS_H
+#define MU_CLI_TRANSLATE_PORTS_H
 
 #include "cli/translate/apps.h"
 

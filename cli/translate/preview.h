@@ -1,8 +1,8 @@
 /* Isolates a preview from the other projects that are deployed from the same files.
  * docs/how-to/previews.md lists the rules. Both functions do nothing for other projects.
  */
-#ifndef MU_CLI_COMPOSE_PREVIEW_H
-#define MU_CLI_COMPOSE_PREVIEW_H
+#ifndef MU_CLI_TRANSLATE_PREVIEW_H
+#define MU_CLI_TRANSLATE_PREVIEW_H
 
 #include "cli/translate/apps.h"
 

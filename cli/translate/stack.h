@@ -2,8 +2,8 @@
  *
  * Each struct owns its JSON values. A zeroed struct is a valid empty one, because Jansson
  * reads NULL as an empty list or object. */
-#ifndef MU_CLI_COMPOSE_STACK_H
-#define MU_CLI_COMPOSE_STACK_H
+#ifndef MU_CLI_TRANSLATE_STACK_H
+#define MU_CLI_TRANSLATE_STACK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * file that creates it, and is unique in the project. So the next release finds the data
  * by that name, in whichever app has it. The structs live in the arena of the struct
  * cmp_run. */
-#ifndef MU_CLI_COMPOSE_STORES_H
-#define MU_CLI_COMPOSE_STORES_H
+#ifndef MU_CLI_TRANSLATE_STORES_H
+#define MU_CLI_TRANSLATE_STORES_H
 
 #include <muster/compose.h>
 

@@ -1,7 +1,7 @@
 /* Translates a Compose project into a group of apps. It reads files only through the
  * struct cmp_world, and the same input and form always give the same result. */
-#ifndef MU_CLI_COMPOSE_TRANSLATE_H
-#define MU_CLI_COMPOSE_TRANSLATE_H
+#ifndef MU_CLI_TRANSLATE_TRANSLATE_H
+#define MU_CLI_TRANSLATE_TRANSLATE_H
 
 #include "cli/translate/reading/project.h"
 #include "cli/translate/stack.h"

@@ -3,8 +3,8 @@
  *
  * All nodes and texts live in the arena of the struct cmp_run. A step that finds a fault
  * adds a message and goes on, so that the user sees many faults at once. */
-#ifndef MU_CLI_COMPOSE_TREE_H
-#define MU_CLI_COMPOSE_TREE_H
+#ifndef MU_CLI_TRANSLATE_TREE_H
+#define MU_CLI_TRANSLATE_TREE_H
 
 #include <stdbool.h>
 #include <stddef.h>

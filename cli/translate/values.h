@@ -1,7 +1,7 @@
 /* Parses the scalars of Compose files. Each function writes its result only if the whole
  * text has the form, and returns whether it has. */
-#ifndef MU_CLI_COMPOSE_VALUES_H
-#define MU_CLI_COMPOSE_VALUES_H
+#ifndef MU_CLI_TRANSLATE_VALUES_H
+#define MU_CLI_TRANSLATE_VALUES_H
 
 #include <stdint.h>
 

@@ -3,8 +3,8 @@
  * The plan marks the entries of each service's `volumes`, and mounts.c then writes them:
  * "store" is the path in the sandbox, "copies" lists the files of a plain folder, and
  * "scan" is the key of an exact one in all->scans. blobs.h adds "pack". */
-#ifndef MU_CLI_COMPOSE_VOLUMES_H
-#define MU_CLI_COMPOSE_VOLUMES_H
+#ifndef MU_CLI_TRANSLATE_VOLUMES_H
+#define MU_CLI_TRANSLATE_VOLUMES_H
 
 #include "cli/translate/apps.h"
 

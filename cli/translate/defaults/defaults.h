@@ -2,8 +2,8 @@
  * that each service keeps. README.md explains the list.
  *
  * All functions need `cluster` of struct cmp_apps, which the form's choice precedes. */
-#ifndef MU_CLI_COMPOSE_DEFAULTS_DEFAULTS_H
-#define MU_CLI_COMPOSE_DEFAULTS_DEFAULTS_H
+#ifndef MU_CLI_TRANSLATE_DEFAULTS_DEFAULTS_H
+#define MU_CLI_TRANSLATE_DEFAULTS_DEFAULTS_H
 
 #include "cli/translate/defaults/derive.h"
 

@@ -3,8 +3,8 @@
  * The stored list decides. Only for a service without a list does the definition decide,
  * which cannot tell an old default from a line that has left the file. An entry that the
  * definition contradicts does not count, because the API can change a field by itself. */
-#ifndef MU_CLI_COMPOSE_DEFAULTS_DERIVE_H
-#define MU_CLI_COMPOSE_DEFAULTS_DERIVE_H
+#ifndef MU_CLI_TRANSLATE_DEFAULTS_DERIVE_H
+#define MU_CLI_TRANSLATE_DEFAULTS_DERIVE_H
 
 #include "cli/translate/apps.h"
 #include "cli/translate/defaults/table.h"

@@ -1,7 +1,7 @@
 /* The defaults of earlier versions that a service may keep. Their names are stored, so a
  * name never changes. docs/reference/versions.md lists them for users. */
-#ifndef MU_CLI_COMPOSE_DEFAULTS_TABLE_H
-#define MU_CLI_COMPOSE_DEFAULTS_TABLE_H
+#ifndef MU_CLI_TRANSLATE_DEFAULTS_TABLE_H
+#define MU_CLI_TRANSLATE_DEFAULTS_TABLE_H
 
 #include "cli/translate/stack.h"
 

@@ -1,7 +1,7 @@
 /* The hooks of a service. A `pre_start` hook runs once for all replicas, in a container
  * of its own, so it becomes a one-off service. The other two become Docker parameters. */
-#ifndef MU_CLI_COMPOSE_ENGINE_HOOKS_H
-#define MU_CLI_COMPOSE_ENGINE_HOOKS_H
+#ifndef MU_CLI_TRANSLATE_ENGINE_HOOKS_H
+#define MU_CLI_TRANSLATE_ENGINE_HOOKS_H
 
 #include "cli/translate/apps.h"
 

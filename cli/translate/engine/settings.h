@@ -1,6 +1,6 @@
 /* What Docker Compose tells the engine about a container beyond the rows of keys.c. */
-#ifndef MU_CLI_COMPOSE_ENGINE_SETTINGS_H
-#define MU_CLI_COMPOSE_ENGINE_SETTINGS_H
+#ifndef MU_CLI_TRANSLATE_ENGINE_SETTINGS_H
+#define MU_CLI_TRANSLATE_ENGINE_SETTINGS_H
 
 #include "cli/translate/apps.h"
 

@@ -1,7 +1,7 @@
 /* Services that run in the namespaces of another service, their partner
  * (containers/partners.h), or of a container that Muster does not manage. */
-#ifndef MU_CLI_COMPOSE_ENGINE_SHARING_H
-#define MU_CLI_COMPOSE_ENGINE_SHARING_H
+#ifndef MU_CLI_TRANSLATE_ENGINE_SHARING_H
+#define MU_CLI_TRANSLATE_ENGINE_SHARING_H
 
 #include "cli/translate/apps.h"
 

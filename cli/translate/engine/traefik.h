@@ -1,7 +1,7 @@
 /* Traefik's labels. Traefik reads them from the engine of its own host, so on several
  * hosts the user gets the entries of `expose` that route the same requests. */
-#ifndef MU_CLI_COMPOSE_ENGINE_TRAEFIK_H
-#define MU_CLI_COMPOSE_ENGINE_TRAEFIK_H
+#ifndef MU_CLI_TRANSLATE_ENGINE_TRAEFIK_H
+#define MU_CLI_TRANSLATE_ENGINE_TRAEFIK_H
 
 #include "cli/translate/apps.h"
 

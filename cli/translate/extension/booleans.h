@@ -1,7 +1,7 @@
 /* The boolean keys of `x-muster`. They take the same spellings as Compose's own, such as
  * True and yes. */
-#ifndef MU_CLI_COMPOSE_BOOLEANS_H
-#define MU_CLI_COMPOSE_BOOLEANS_H
+#ifndef MU_CLI_TRANSLATE_BOOLEANS_H
+#define MU_CLI_TRANSLATE_BOOLEANS_H
 
 #include "cli/translate/tree.h"
 

@@ -2,8 +2,8 @@
  *
  * A Compose file knows a port by its number, and an app by its name or index. This module
  * replaces each number with the name, and declares the port if the service has not. */
-#ifndef MU_CLI_COMPOSE_EXTENSION_DOMAINS_H
-#define MU_CLI_COMPOSE_EXTENSION_DOMAINS_H
+#ifndef MU_CLI_TRANSLATE_EXTENSION_DOMAINS_H
+#define MU_CLI_TRANSLATE_EXTENSION_DOMAINS_H
 
 #include "cli/translate/apps.h"
 

@@ -2,8 +2,8 @@
  *
  * ../jobs.h turns the service into a job, and this module adds the job's `schedules`. The
  * masters validate the cron fields and the time zone. */
-#ifndef MU_CLI_COMPOSE_EXTENSION_SCHEDULE_H
-#define MU_CLI_COMPOSE_EXTENSION_SCHEDULE_H
+#ifndef MU_CLI_TRANSLATE_EXTENSION_SCHEDULE_H
+#define MU_CLI_TRANSLATE_EXTENSION_SCHEDULE_H
 
 #include "cli/translate/apps.h"
 

@@ -8,8 +8,8 @@
  *   service may have been removed in between, or be renamed at the same time.
  *
  * The key of a path is as in paths.c: ".", "./data", "../data" or "~/data". */
-#ifndef MU_CLI_COMPOSE_NAMES_MOVED_PATHS_H
-#define MU_CLI_COMPOSE_NAMES_MOVED_PATHS_H
+#ifndef MU_CLI_TRANSLATE_NAMES_MOVED_PATHS_H
+#define MU_CLI_TRANSLATE_NAMES_MOVED_PATHS_H
 
 #include "cli/translate/apps.h"
 

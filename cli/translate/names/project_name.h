@@ -3,8 +3,8 @@
  * An id cannot contain '_', so the projects my_app and my-app would both be /my-app. In
  * the private form, each service has its project's name in a Docker label. Apps that only
  * own volumes get a label too, because they can outlive the services. */
-#ifndef MU_CLI_COMPOSE_NAMES_PROJECT_NAME_H
-#define MU_CLI_COMPOSE_NAMES_PROJECT_NAME_H
+#ifndef MU_CLI_TRANSLATE_NAMES_PROJECT_NAME_H
+#define MU_CLI_TRANSLATE_NAMES_PROJECT_NAME_H
 
 #include "cli/translate/apps.h"
 

@@ -4,8 +4,8 @@
  * user can change the key and keep the data. A store is named after its first key and
  * cannot be renamed, so PLUG_LABEL_VOLUME records its present key and name. A key that
  * has a store always keeps it. Only a new key is looked up by its name. */
-#ifndef MU_CLI_COMPOSE_NAMES_VOLUME_KEYS_H
-#define MU_CLI_COMPOSE_NAMES_VOLUME_KEYS_H
+#ifndef MU_CLI_TRANSLATE_NAMES_VOLUME_KEYS_H
+#define MU_CLI_TRANSLATE_NAMES_VOLUME_KEYS_H
 
 #include "cli/translate/apps.h"
 

@@ -1,6 +1,6 @@
 /* The names under which Docker Compose finds a project's file without -f. */
-#ifndef MU_CLI_COMPOSE_FILE_NAMES_H
-#define MU_CLI_COMPOSE_FILE_NAMES_H
+#ifndef MU_CLI_TRANSLATE_FILE_NAMES_H
+#define MU_CLI_TRANSLATE_FILE_NAMES_H
 
 /* In the order of preference. */
 #define CMP_FILE_NAMES                                                                   \

@@ -1,6 +1,6 @@
 /* Walks a tree along the table of keys (keys.h). */
-#ifndef MU_CLI_COMPOSE_FORMS_H
-#define MU_CLI_COMPOSE_FORMS_H
+#ifndef MU_CLI_TRANSLATE_FORMS_H
+#define MU_CLI_TRANSLATE_FORMS_H
 
 #include "cli/translate/keys.h"
 #include "cli/translate/tree.h"

@@ -1,8 +1,8 @@
 /* Lets the variables that were imported from a file take the place of that file. The
  * cluster has a record of each such file, with the names of its variables.
  * ../stored/README.md has the design. */
-#ifndef MU_CLI_COMPOSE_IMPORTS_H
-#define MU_CLI_COMPOSE_IMPORTS_H
+#ifndef MU_CLI_TRANSLATE_IMPORTS_H
+#define MU_CLI_TRANSLATE_IMPORTS_H
 
 #include "cli/translate/tree.h"
 

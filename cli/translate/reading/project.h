@@ -1,7 +1,7 @@
 /* Reads Compose files into one project, as `docker compose config` does: variables,
  * `extends`, `include`, the merging of files, profiles and `env_file`. */
-#ifndef MU_CLI_COMPOSE_PROJECT_H
-#define MU_CLI_COMPOSE_PROJECT_H
+#ifndef MU_CLI_TRANSLATE_PROJECT_H
+#define MU_CLI_TRANSLATE_PROJECT_H
 
 #include "base/vec.h"
 #include "cli/translate/reading/variables.h"

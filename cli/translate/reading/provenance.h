@@ -3,8 +3,8 @@
  * The reading notes a use at each value, and merging moves the uses with the values. So a
  * variable does not count for a service if a later file overrides the value that has it.
  * Nothing here holds the value of a variable. All paths are absolute. */
-#ifndef MU_CLI_COMPOSE_PROVENANCE_H
-#define MU_CLI_COMPOSE_PROVENANCE_H
+#ifndef MU_CLI_TRANSLATE_PROVENANCE_H
+#define MU_CLI_TRANSLATE_PROVENANCE_H
 
 #include <jansson.h>
 

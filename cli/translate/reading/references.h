@@ -1,8 +1,8 @@
 /* References to stored variables. The client knows only the names of these variables, so
  * the interpolation leaves a reference (apps/project_secrets.h) in place of the value.
  * ../stored/README.md has the design. */
-#ifndef MU_CLI_COMPOSE_REFERENCES_H
-#define MU_CLI_COMPOSE_REFERENCES_H
+#ifndef MU_CLI_TRANSLATE_REFERENCES_H
+#define MU_CLI_TRANSLATE_REFERENCES_H
 
 #include "apps/project_secrets.h"
 #include "cli/translate/tree.h"

@@ -1,7 +1,7 @@
 /* Compose's variables: `${NAME:-default}` in values, and files such as `.env`.
  * No message quotes the value of a variable, because it may be a password. */
-#ifndef MU_CLI_COMPOSE_VARIABLES_H
-#define MU_CLI_COMPOSE_VARIABLES_H
+#ifndef MU_CLI_TRANSLATE_VARIABLES_H
+#define MU_CLI_TRANSLATE_VARIABLES_H
 
 #include "cli/translate/tree.h"
 

@@ -3,8 +3,8 @@
  * In the exact order, it waits for what its file says. In the cautious order, it waits
  * for the health of all that it needs or seems to call. The bridge form has the cautious
  * one, and a service that was stored with it keeps it. */
-#ifndef MU_CLI_COMPOSE_STARTS_ORDER_H
-#define MU_CLI_COMPOSE_STARTS_ORDER_H
+#ifndef MU_CLI_TRANSLATE_STARTS_ORDER_H
+#define MU_CLI_TRANSLATE_STARTS_ORDER_H
 
 #include "cli/translate/apps.h"
 

@@ -1,7 +1,7 @@
 /* What follows the end of a service: `restart`, `deploy.restart_policy`, and whether the
  * next `muster apply` runs it again. */
-#ifndef MU_CLI_COMPOSE_STARTS_RESTARTS_H
-#define MU_CLI_COMPOSE_STARTS_RESTARTS_H
+#ifndef MU_CLI_TRANSLATE_STARTS_RESTARTS_H
+#define MU_CLI_TRANSLATE_STARTS_RESTARTS_H
 
 #include "cli/translate/apps.h"
 

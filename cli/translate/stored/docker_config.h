@@ -1,7 +1,7 @@
 /* Reads the credentials of `docker login` on this machine: from config.json in
  * $DOCKER_CONFIG or ~/.docker, or from the credential helper that this file names. */
-#ifndef MU_CLI_COMPOSE_STORED_DOCKER_CONFIG_H
-#define MU_CLI_COMPOSE_STORED_DOCKER_CONFIG_H
+#ifndef MU_CLI_TRANSLATE_STORED_DOCKER_CONFIG_H
+#define MU_CLI_TRANSLATE_STORED_DOCKER_CONFIG_H
 
 #include <jansson.h>
 

@@ -1,7 +1,7 @@
 /* Decides whether this machine's credentials for a registry replace those of a project.
  * The facts are the registry's responses for the project's images. Pure. */
-#ifndef MU_CLI_COMPOSE_STORED_LOGIN_RULES_H
-#define MU_CLI_COMPOSE_STORED_LOGIN_RULES_H
+#ifndef MU_CLI_TRANSLATE_STORED_LOGIN_RULES_H
+#define MU_CLI_TRANSLATE_STORED_LOGIN_RULES_H
 
 #include <stdbool.h>
 #include <stddef.h>

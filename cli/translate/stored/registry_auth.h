@@ -2,8 +2,8 @@
  * a project. That happens before the release, because the translation already pulls
  * images.
  */
-#ifndef MU_CLI_COMPOSE_STORED_REGISTRY_AUTH_H
-#define MU_CLI_COMPOSE_STORED_REGISTRY_AUTH_H
+#ifndef MU_CLI_TRANSLATE_STORED_REGISTRY_AUTH_H
+#define MU_CLI_TRANSLATE_STORED_REGISTRY_AUTH_H
 
 #include "cli/translate/apps.h"
 

@@ -1,7 +1,7 @@
 /* Gives the definitions of a project its stored variables and registry credentials.
  * README.md has the design. */
-#ifndef MU_CLI_COMPOSE_STORED_USES_H
-#define MU_CLI_COMPOSE_STORED_USES_H
+#ifndef MU_CLI_TRANSLATE_STORED_USES_H
+#define MU_CLI_TRANSLATE_STORED_USES_H
 
 #include "cli/translate/apps.h"
 

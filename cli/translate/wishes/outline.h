@@ -1,6 +1,6 @@
 /* Describes a project that has been read, without translating it. */
-#ifndef MU_CLI_COMPOSE_OUTLINE_H
-#define MU_CLI_COMPOSE_OUTLINE_H
+#ifndef MU_CLI_TRANSLATE_OUTLINE_H
+#define MU_CLI_TRANSLATE_OUTLINE_H
 
 #include "cli/translate/reading/project.h"
 

@@ -2,8 +2,8 @@
  *
  * A service's definition depends on the others. So the whole project is translated, and
  * the others are cut out afterwards. Their images are neither built nor asked for. */
-#ifndef MU_CLI_COMPOSE_PART_H
-#define MU_CLI_COMPOSE_PART_H
+#ifndef MU_CLI_TRANSLATE_PART_H
+#define MU_CLI_TRANSLATE_PART_H
 
 #include "cli/translate/apps.h"
 #include "cli/translate/reading/project.h"
