@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "apps/applying/turns.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/exit_status.h"
@@ -13,6 +12,7 @@
 #include "cli/output/status_line.h"
 #include "cli/projects/numbers.h"
 #include "cli/session.h"
+#include "interfaces/turns.h"
 #include "system/clock.h"
 
 enum {

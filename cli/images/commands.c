@@ -11,7 +11,7 @@
 #include "cli/images/images.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 #include "system/clock.h"
 
 int cli_image_push(struct cli_session *s)

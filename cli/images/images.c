@@ -25,8 +25,8 @@
 #include "cli/projects/requests.h"
 #include "cli/session.h"
 #include "containers/images/built.h"
-#include "containers/images/pushed.h"
 #include "containers/images/repo_digests.h"
+#include "interfaces/pushed_images.h"
 
 int cli_images_list(struct cli_session *s, json_t **out)
 {

@@ -31,7 +31,7 @@
 #include "cli/session.h"
 #include "cli/translate/apps.h"
 #include "containers/compose_labels.h"
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 #include "os/beyond_posix.h"
 #include "system/clock.h"
 

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "apps/applying/folders.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
+#include "interfaces/folders.h"
 
 const char *const cmp_path_kinds[PATH_DATA + 1] = {"", "files", "both", "data"};
 

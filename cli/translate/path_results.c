@@ -5,7 +5,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "apps/applying/folders.h"
 #include "base/parse.h"
 #include "cli/fields.h"
 #include "cli/translate/blobs.h"
@@ -14,6 +13,7 @@
 #include "cli/translate/holders.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
+#include "interfaces/folders.h"
 
 enum { NAMED_IGNORED_MAX = 5 };
 

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "apps/applying/folders.h"
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/fields.h"
@@ -22,6 +21,7 @@
 #include "cli/translate/path_results.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
+#include "interfaces/folders.h"
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };

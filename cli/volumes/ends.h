@@ -6,10 +6,10 @@
 
 #include <jansson.h>
 
-#include "apps/applying/folders.h"
 #include "base/arena.h"
 #include "base/vec.h"
 #include "containers/volume_files.h"
+#include "interfaces/folders.h"
 
 /* The record of the files that `apply` has sent (folders.h). */
 #define CLI_SENT PLUG_SENT

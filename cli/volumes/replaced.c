@@ -1,7 +1,6 @@
 /* See replaced.h. */
 #include "cli/volumes/replaced.h"
 
-#include "apps/applying/folders.h"
 #include "base/alloc.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
@@ -9,6 +8,7 @@
 #include "cli/guards.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
+#include "interfaces/folders.h"
 
 json_t *cli_replaced_request(const char *step, const json_t *folder, const json_t *volume)
 {

@@ -36,7 +36,7 @@
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
-#include "rights/identities.h"
+#include "interfaces/identities.h"
 
 /* This goes before the `sub` of a JSON web token that looks like a principal of another
  * source. The rules of --acls apply to the name without it. */

@@ -1,13 +1,13 @@
 /* Ties the links of agents to the credentials of their hosts.
  *
- * The extension `identities` decides (rights/identities.h). This module shows it
+ * The extension `identities` decides (interfaces/identities.h). This module shows it
  * the registrations, and tells it which agent each principal has become. With a zeroed
  * guard, every principal may be every agent. Loop thread. */
 #ifndef MU_LINK_LINK_GUARD_H
 #define MU_LINK_LINK_GUARD_H
 
 #include "domain/message.h"
-#include "rights/identities.h"
+#include "interfaces/identities.h"
 
 struct link_guard {
     struct plug_identities ids;

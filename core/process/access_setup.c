@@ -18,8 +18,8 @@
 #include "credentials/digest.h"
 #include "flags/options.h"
 #include "host/host.h"
+#include "interfaces/identities.h"
 #include "join/secure_dir.h"
-#include "rights/identities.h"
 #include "system/file.h"
 
 #define FILE_MAX (4u * 1024 * 1024)

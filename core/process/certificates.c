@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "flags/options.h"
 #include "host/host.h"
+#include "interfaces/tls_ends.h"
 #include "tls/tls_context.h"
 #include "tls/tls_ends.h"
 

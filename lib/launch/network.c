@@ -6,8 +6,8 @@
 #include "apps/app_executor.h"
 #include "apps/app_network.h"
 #include "apps/app_ports.h"
-#include "apps/engine_network.h"
 #include "base/alloc.h"
+#include "interfaces/engine_network.h"
 
 void launch_network_find(struct launch_network *out,
                          const struct mu_host *host,

@@ -5,8 +5,8 @@
 #include "apps/app_secrets.h"
 #include "apps/job_view.h"
 #include "containers/partners.h"
+#include "interfaces/approvals.h"
 #include "kit/alloc.h"
-#include "rights/approvals.h"
 #include "rights/settings.h"
 
 enum { NOTED_SETTINGS_MAX = 20 };

@@ -12,6 +12,7 @@
 #include "containers/compose_labels.h"
 #include "containers/docker_options.h"
 #include "containers/images/pins.h"
+#include "interfaces/isolation.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
@@ -20,7 +21,6 @@
 #include "rights/settings.h"
 #include "rights/verdict.h"
 #include "services/traffic/basic_auth.h"
-#include "services/traffic/isolation.h"
 
 #define REACHES_TOO_FAR "Your role may not reach hosts or other groups."
 #define IS_NOT_YOURS                                                                     \

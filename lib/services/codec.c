@@ -5,11 +5,11 @@
 #include <jansson.h>
 
 #include "base/alloc.h"
+#include "interfaces/role_check.h"
 #include "kit/json_members.h"
 #include "services/reach.h"
 #include "services/traffic/basic_auth.h"
 #include "services/traffic/networks.h"
-#include "services/traffic/role_check.h"
 
 static const char *const line_types[] = {
     [SVC_LINE_PING] = "ping",

@@ -194,7 +194,7 @@ struct svc_node {
     char *ip;
     uint16_t port;
     uint16_t prefix_bits;
-    /* For SVC_SITE, as in services/traffic/https.h. A console has the leader's `ip` and
+    /* For SVC_SITE, as in interfaces/https.h. A console has the leader's `ip` and
      * `port`, if that takes visitors, and their pass in `key`. */
     char *thumbprint, *version;
     bool is_console;

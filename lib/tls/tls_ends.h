@@ -1,5 +1,4 @@
-/* Says how long certificates are valid. The core offers this for the certificates that it
- * has in use, and the extension `supplies` makes problems of them. Loop thread only. */
+/* Says how long certificates are valid. Loop thread only. */
 #ifndef MU_TLS_TLS_ENDS_H
 #define MU_TLS_TLS_ENDS_H
 
@@ -22,13 +21,5 @@ struct tls_ends {
 struct tls_ends tls_ends_of(const struct tls_identity *id, struct x509_store_st *trusted);
 /* For a file with a certificate and its key. Zeroed if the file cannot be used. */
 struct tls_span tls_span_of_file(const char *path);
-
-/* This interface is no part of the stable ABI. */
-#define TLS_ENDS_INTERFACE "tls_ends"
-typedef void (*tls_ends_cb)(void *arg, const char *flag, const struct tls_ends *ends);
-struct tls_ends_calls {
-    uint32_t struct_size;
-    void (*each)(void *instance, tls_ends_cb cb, void *arg);
-};
 
 #endif

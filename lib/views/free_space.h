@@ -7,7 +7,7 @@
 
 #include <muster/host.h>
 
-#include "views/supplies.h"
+#include "interfaces/supplies.h"
 
 /* The `purpose` of a disk is a list. This item marks the disks of the work directory. */
 #define PLUG_PURPOSE_WORK_DIR "--work_dir"

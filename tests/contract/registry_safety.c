@@ -24,7 +24,7 @@
 #include "contract/report.h"
 #include "contract/stores.h"
 #include "contract/suites.h"
-#include "peers/app_registry.h"
+#include "interfaces/app_registry.h"
 #include "store/registry_store.h"
 #include "system/clock.h"
 

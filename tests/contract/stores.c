@@ -11,7 +11,7 @@
 #include "base/alloc.h"
 #include "contract/report.h"
 #include "contract/runner.h"
-#include "peers/app_registry.h"
+#include "interfaces/app_registry.h"
 
 const struct mu_registry_ops *ops;
 bool is_shared;

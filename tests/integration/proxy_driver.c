@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 #include "haproxy/haproxy.h"
+#include "interfaces/gateway_keys.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "lib/test_host.h"
 #include "services/copy.h"
-#include "services/traffic/gateway_keys.h"
 
 struct driver {
     struct test_host *th;

@@ -30,20 +30,20 @@ SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # l
 # and a view. older/words.h, rollback/protection.h and applying/manual.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/engine_only.h",
                      "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
-                     "lib/services/traffic/role_check.h", "lib/apps/engine_network.h", "lib/apps/port_check.h",
+                     "lib/apps/port_check.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
                      "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/applying/owners.h",
-                     "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h", "lib/apps/last_backup.h",
+                     "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
-                     "lib/services/traffic/site.h", "lib/apps/active_runs.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
+                     "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
                      "lib/apps/applying/manual.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
-                     "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h", "lib/rights/identities.h",
+                     "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h",
                      "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",
                      "lib/apps/compose/codec_write.h", "lib/apps/compose/derive.h", "lib/apps/compose/volumes.h", "lib/apps/image_repository.h",
                      "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/runtimes.h",
-                     "lib/views/plugin_view.h", "lib/apps/app_engine.h", "lib/views/free_space.h", "lib/views/host_memory.h"}
+                     "lib/views/plugin_view.h", "lib/apps/app_engine.h", "lib/views/free_space.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
@@ -77,6 +77,7 @@ ARROWS = {
     "lib/jobs": PURE,
 
     "lib/kit": "llhttp.h uv.h jansson.h",  # outside plugins get it, so it knows none of the others
+    "lib/interfaces": "muster-kit apps containers services/traffic jobs",  # all but the kit may include these headers
     "lib/peers": "kit",
     "lib/containers": "kit apps",
     "lib/apps": "kit containers services/traffic",
@@ -356,6 +357,8 @@ def include_error(root, path, folder, name, is_system):
     if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
         return None
     if "muster-kit" in allowed and (target in KIT_HEADERS or target.startswith("lib/kit/")) and target != "lib/kit/http_wire.h":
+        return None
+    if target.startswith("lib/interfaces/") and folder not in ("lib/base", "lib/kit") and not folder.startswith("core/include"):
         return None
     if target in SERVICES_HEADERS and "services" in allowed:
         return None

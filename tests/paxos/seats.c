@@ -1,6 +1,7 @@
-/* A plugin moves the seats among seven masters (peers/seats.h), while the other faults
- * go on. It takes no care of the quorum, and each master learns the seats at another
- * time. The log must be safe whatever the seats say, and must follow them in the end. */
+/* A plugin moves the seats among seven masters (interfaces/seats.h), while the other
+ * faults go on. It takes no care of the quorum, and each master learns the seats at
+ * another time. The log must be safe whatever the seats say, and must follow them in the
+ * end. */
 #include "world.h"
 
 static void tell(struct world *w, size_t k)

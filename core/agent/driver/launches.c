@@ -14,10 +14,10 @@
 #include "apps/applying/sent_record.h"
 #include "base/alloc.h"
 #include "base/map.h"
-#include "containers/images/pushed.h"
 #include "containers/volume_parts.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
+#include "interfaces/pushed_images.h"
 #include "system/turns.h"
 
 #define SEARCH_DOMAINS_MAX 4096u

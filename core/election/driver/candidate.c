@@ -12,7 +12,7 @@
 #include "election/driver/member.h"
 #include "election/driver/permit_client.h"
 #include "election/driver/permit_server.h"
-#include "peers/fitness.h"
+#include "interfaces/fitness.h"
 #include "peers/member.h"
 
 #define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */

@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "election/driver/member.h"
+#include "interfaces/seats.h"
 #include "peers/member.h"
-#include "peers/seats.h"
 
 struct seat {
     struct seat *next; /* sorted by hostname, address and port */

@@ -5,7 +5,8 @@
  *
  * - A master at the same address comes back.
  * - A master at a new address joins. It replaces the master that was away the longest.
- * - The cluster keeps a list of its masters (peers/seats.h), and has removed this one.
+ * - The cluster keeps a list of its masters (interfaces/seats.h), and has removed this
+ * one.
  * - ROSTER_AWAY_MAX_MS have passed. Then the master was probably removed on purpose.
  *
  * Nothing is stored, so a process only remembers masters that it has seen. An election

@@ -42,7 +42,8 @@ struct master_config {
     /* Does a master on this host stand for election? Called during a step. May be NULL.
      */
     bool (*has_master_on)(void *arg, const char *hostname);
-    bool (*is_host_down)(void *arg, const char *hostname); /* see peers/host_probes.h */
+    bool (*is_host_down)(void *arg,
+                         const char *hostname); /* see interfaces/host_probes.h */
     void *masters_arg;
     /* A framework's refusal of resources lasts at least this long, and ends at a multiple
      * of this interval. Other free resources are offered at once. */

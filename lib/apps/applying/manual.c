@@ -6,10 +6,10 @@
 #include "apps/backups/recovery.h"
 #include "apps/compose_service.h"
 #include "base/alloc.h"
+#include "interfaces/role_check.h"
 #include "kit/list.h"
 #include "kit/texts.h"
 #include "services/traffic/public_ports.h"
-#include "services/traffic/role_check.h"
 
 /* ---- the owners ---- */
 

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "apps/applying/folders.h"
+#include "interfaces/folders.h"
 
 enum { PLUG_SENT_PATH_MAX = 1024 };
 

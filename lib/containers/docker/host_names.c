@@ -11,7 +11,7 @@
 
 #include "apps/app_of_task.h"
 #include "apps/compose_service.h"
-#include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
+#include "base/hash.h" /* NOLINT(include): linked for interfaces/entrance.h too */
 #include "containers/compose_labels.h"
 #include "containers/docker/text.h"
 #include "kit/alloc.h"

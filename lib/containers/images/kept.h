@@ -9,7 +9,7 @@
 
 #include "apps/app_of_task.h"
 #include "containers/images/fallback.h"
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 
 /* No app has an underscore in its id, so no pushed image has such a repository. */
 #define PLUG_KEPT_PREFIX "muster_copy_"

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/texts.h"

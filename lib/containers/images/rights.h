@@ -6,7 +6,7 @@
 #include "apps/task_files.h"
 #include "containers/images/local.h"
 #include "containers/images/pins.h"
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 
 static inline bool plug_names_image(const struct mu_app *app, const char *name)
 {

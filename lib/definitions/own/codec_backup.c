@@ -6,8 +6,8 @@
 #include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "cron/cron.h"
+#include "interfaces/role_check.h"
 #include "kit/json_members.h"
-#include "services/traffic/role_check.h"
 
 enum { BACKUP_FREEZE, BACKUP_STOP, BACKUP_COMMAND };
 enum { BACKUP_TEXT_MAX = 1024, BACKUP_JSON_MAX = 64 * 1024, BACKUP_SECONDS_MAX = 86400 };

@@ -10,12 +10,12 @@
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/own/codec_basic_auth.h"
+#include "interfaces/role_check.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
-#include "services/traffic/role_check.h"
 #include "services/traffic/routes.h"
 #include "services/traffic/site.h"
 

@@ -7,9 +7,6 @@
 
 #include "apps/compose_service.h"
 
-/* A table without functions, which says that the extension runs. */
-#define PLUG_JUDGE_INTERFACE "judge"
-
 /* One sentence with the verdict and its numbers. The caller frees it. */
 char *plug_evidence_text(const struct mu_app *app, const struct mu_evidence *e);
 

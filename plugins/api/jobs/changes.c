@@ -8,11 +8,11 @@
 #include <muster/notices.h>
 
 #include "answers.h"
-#include "apps/applying/projects.h"
 #include "apps/compose/wording.h"
 #include "base/alloc.h"
 #include "definitions/codec_request.h"
 #include "definitions/jobs/codec_job.h"
+#include "interfaces/projects.h"
 #include "peers/refusal.h"
 #include "rights.h"
 

@@ -1,9 +1,9 @@
 /* The api plugin `jobs`: /muster/jobs and Metronome's API. See README.md. */
 #include <muster/locked/plugin.h>
 
-#include "apps/applying/projects.h"
 #include "changes.h"
 #include "cron/cron.h"
+#include "interfaces/projects.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "kit/pieces.h"

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apps/applying/projects.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
 #include "fields/codec_fields.h"
+#include "interfaces/projects.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "kit/pieces.h"

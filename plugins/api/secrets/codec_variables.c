@@ -4,8 +4,8 @@
 #include <jansson.h>
 
 #include "answers.h"
-#include "apps/applying/projects.h"
 #include "apps/project_secrets.h"
+#include "interfaces/projects.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"

@@ -8,13 +8,13 @@
 #include "apps/secret_names.h"
 #include "base/base64.h"
 #include "codec.h"
+#include "interfaces/gateway_keys.h"
+#include "interfaces/identities.h"
 #include "jobs.h"
 #include "kit/alloc.h"
 #include "kit/http_wire.h"
 #include "kit/json_members.h"
-#include "rights/identities.h"
 #include "ring.h"
-#include "services/traffic/gateway_keys.h"
 
 enum { CHANNEL_MS = 10 * 1000 };
 

@@ -4,6 +4,7 @@
 #include "agent.h"
 #include "codec.h"
 #include "delivery.h"
+#include "interfaces/gateway_keys.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "kit/route_table.h"
@@ -11,7 +12,6 @@
 #include "ring.h"
 #include "rotation.h"
 #include "run_copies.h"
-#include "services/traffic/gateway_keys.h"
 
 #include "api_secrets_openapi.h" /* NOLINT(include): the build makes it */
 

@@ -3,11 +3,11 @@
 
 #include "answers.h"
 #include "base/vec.h"
+#include "interfaces/seats.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
 #include "peers.h"
-#include "peers/seats.h"
 #include "rights/viewer.h"
 
 /* A commit ends after this many values or bytes. */

@@ -10,11 +10,11 @@
 #include "counts.h"
 #include "doors.h"
 #include "instances.h"
+#include "interfaces/role_check.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/texts.h"
 #include "nodes.h"
-#include "services/traffic/role_check.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 

@@ -3,6 +3,7 @@
 
 #include "apps/app_network.h"
 #include "apps/app_ports.h"
+#include "interfaces/role_check.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "services/codec.h"
@@ -10,7 +11,6 @@
 #include "services/traffic/labels.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
-#include "services/traffic/role_check.h"
 #include "services/traffic/site.h"
 
 enum { PROBLEMS_MAX = 32 };

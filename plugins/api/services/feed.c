@@ -1,9 +1,9 @@
 /* See feed.h. */
 #include "feed.h"
 
+#include "interfaces/identities.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
-#include "rights/identities.h"
 #include "services/copy.h"
 
 enum {

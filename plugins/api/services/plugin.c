@@ -7,7 +7,12 @@
 #include <muster/problems.h>
 #include <muster/visitors.h>
 
-#include "apps/engine_network.h"
+#include "interfaces/connection_counts.h"
+#include "interfaces/engine_network.h"
+#include "interfaces/gateway_keys.h"
+#include "interfaces/isolation.h"
+#include "interfaces/role_check.h"
+#include "interfaces/supplies.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/openapi.h"
@@ -17,13 +22,8 @@
 #include "private/shared.h"
 #include "private/why.h"
 #include "report.h"
-#include "services/traffic/gateway_keys.h"
-#include "services/traffic/isolation.h"
-#include "services/traffic/role_check.h"
 #include "sites.h"
 #include "traefik/config.h"
-#include "views/connection_counts.h"
-#include "views/supplies.h"
 #include "web_ports.h"
 
 #include "api_services_openapi.h" /* NOLINT(include): the build makes it */

@@ -5,8 +5,8 @@
 
 #include "apps/app_of_task.h"
 #include "doors.h"
+#include "interfaces/role_check.h"
 #include "kit/alloc.h"
-#include "services/traffic/role_check.h"
 
 enum { VOTES_OF_HOST_MAX = 16384 };
 

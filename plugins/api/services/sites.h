@@ -5,7 +5,7 @@
 #define SVL_SITES_H
 
 #include "feed.h"
-#include "services/traffic/https.h"
+#include "interfaces/https.h"
 #include "structs.h"
 
 /* Changes nothing while the names are not known. svl_apps_settle() must follow. */

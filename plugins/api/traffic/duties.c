@@ -9,8 +9,8 @@
 
 #include "apps/app_of_task.h"
 #include "claims.h"
-#include "containers/images/pushed.h"
 #include "containers/task_dns.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/tree.h"

@@ -9,10 +9,10 @@
 #include "addresses.h"
 #include "feed.h"
 #include "haproxy/haproxy.h"
+#include "interfaces/gateway.h"
 #include "name_server.h"
 #include "network.h"
 #include "services/copy.h"
-#include "services/traffic/gateway.h"
 #include "store.h"
 
 /* The private network hears of the changes after the load, and of the feed. */
@@ -86,9 +86,9 @@ void trf_table_set_path(struct trf_table *t,
                         const char *agent_id,
                         bool is_mute,
                         bool is_poor);
-/* See hosts() in services/traffic/gateway.h. */
+/* See hosts() in interfaces/gateway.h. */
 void trf_table_list_hosts(const struct trf_table *t, plug_cluster_host_cb cb, void *arg);
-/* See depends_on_others() in services/traffic/gateway.h. */
+/* See depends_on_others() in interfaces/gateway.h. */
 bool trf_table_depends_on_others(const struct trf_table *t, const char *agent_id);
 /* Takes the content of `ports`. */
 void trf_table_set_public_ports(struct trf_table *t, struct mu_map *ports);

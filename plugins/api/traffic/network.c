@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "addresses.h"
-#include "containers/engine_test.h"
+#include "interfaces/engine_test.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "private/layout.h"

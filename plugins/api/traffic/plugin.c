@@ -6,8 +6,8 @@
 #include <muster/traffic.h>
 
 #include "addresses.h"
-#include "containers/engine_test.h"
 #include "duties.h"
+#include "interfaces/engine_test.h"
 #include "kit/alloc.h"
 #include "services/codec.h"
 #include "services/traffic/networks.h"

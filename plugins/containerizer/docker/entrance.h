@@ -1,8 +1,8 @@
-/* The interface of containers/entrance.h. Loop thread. */
+/* The interface of interfaces/entrance.h. Loop thread. */
 #ifndef DKR_ENTRANCE_H
 #define DKR_ENTRANCE_H
 
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 
 extern const struct plug_entrance_calls dkr_entrance_calls;
 

@@ -12,7 +12,7 @@
 #include <muster/kind/election.h>
 #include <muster/problems.h>
 
-#include "peers/host_probes.h"
+#include "interfaces/host_probes.h"
 #include "zk/session.h"
 
 struct zke;

@@ -20,7 +20,7 @@ struct zke_probes {
 void zke_probes_update(struct zke_probes *p,
                        const struct mu_member *const *members,
                        size_t count);
-/* See peers/host_probes.h. */
+/* See interfaces/host_probes.h. */
 bool zke_probes_is_down(const struct zke_probes *p, const char *hostname);
 void zke_probes_release(struct zke_probes *p);
 

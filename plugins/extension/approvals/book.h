@@ -3,10 +3,10 @@
 #ifndef APPROVALS_BOOK_H
 #define APPROVALS_BOOK_H
 
+#include "interfaces/approvals.h"
 #include "kit/codec_routes.h"
 #include "kit/jobs.h"
 #include "kit/records.h"
-#include "rights/approvals.h"
 
 #define APPROVAL_FIELDS(F) F(TEXT_ID, app) F(TEXT_ID, setting) F(TEXT, by) F(NUMBER, time)
 PLUG_SHAPE(APPROVAL, APPROVAL_FIELDS);

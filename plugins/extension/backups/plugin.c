@@ -2,7 +2,7 @@
 #include <muster/kind/extension.h>
 
 #include "agent/works.h"
-#include "apps/last_backup.h"
+#include "interfaces/last_backup.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "leader/advice.h"

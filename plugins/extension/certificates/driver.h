@@ -3,11 +3,11 @@
 #ifndef CERTIFICATES_DRIVER_H
 #define CERTIFICATES_DRIVER_H
 
+#include "interfaces/https.h"
 #include "kit/codec_routes.h"
 #include "kit/jobs.h"
 #include "kit/records.h"
 #include "kit/route_table.h"
-#include "services/traffic/https.h"
 #include "settings.h"
 
 enum { CRT_TEXT_MAX = 256 * 1024 };

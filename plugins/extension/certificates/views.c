@@ -3,8 +3,8 @@
 
 #include <muster/time.h>
 
+#include "interfaces/supplies.h"
 #include "kit/administrator.h"
-#include "views/supplies.h"
 
 static json_t *time_json(int64_t wall_ms)
 {

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "services/traffic/gateway.h"
+#include "interfaces/gateway.h"
 
 #define FLO_AGENT_PATH "/muster/floating/agent"
 #define FLO_KEEPER "muster-address"

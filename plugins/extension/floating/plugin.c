@@ -2,11 +2,11 @@
 #include <muster/kind/extension.h>
 
 #include "agent/driver.h"
+#include "interfaces/floating.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "leader/codec_routes.h"
 #include "leader/views.h"
-#include "views/floating.h"
 
 #include "extension_floating_openapi.h" /* NOLINT(include): the build makes it */
 

@@ -5,8 +5,8 @@
 
 #include <muster/kind/api.h>
 
-#include "apps/applying/folders.h"
 #include "base/vec.h"
+#include "interfaces/folders.h"
 #include "kit/jobs.h"
 #include "kit/route_table.h"
 

@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "apps/applying/folders.h"
 #include "base/hash.h"
+#include "interfaces/folders.h"
 
 enum { LEFT_NAMED_MAX = 10, LEFT_NAME_MAX = 200 };
 

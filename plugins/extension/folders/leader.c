@@ -4,9 +4,9 @@
 #include <muster/notices.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/folders.h"
-#include "apps/applying/turns.h"
 #include "codec.h"
+#include "interfaces/folders.h"
+#include "interfaces/turns.h"
 #include "kit/codec_channel.h"
 #include "rights/viewer.h"
 #include "rights/walls.h"

@@ -24,7 +24,7 @@ int fld_leader_add_routes(struct fld_leader *l,
                           struct plug_routes *routes,
                           struct mu_error *err);
 void fld_leader_start(struct fld_leader *l);
-/* See follow_job() in apps/applying/folders.h. */
+/* See follow_job() in interfaces/folders.h. */
 void fld_leader_follow_job(struct fld_leader *l,
                            const struct mu_app *task,
                            int64_t version_ms);

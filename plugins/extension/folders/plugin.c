@@ -3,7 +3,7 @@
 #include <muster/kind/extension.h>
 
 #include "agent.h"
-#include "apps/applying/folders.h"
+#include "interfaces/folders.h"
 #include "kit/openapi.h"
 #include "leader.h"
 

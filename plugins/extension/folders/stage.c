@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
-#include "apps/applying/folders.h"
 #include "apps/applying/shelf_paths.h"
 #include "apps/applying/stage_files.h"
 #include "exchange.h"
+#include "interfaces/folders.h"
 
 struct upload {
     struct fld_shelf *shelf;

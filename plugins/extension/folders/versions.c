@@ -1,7 +1,7 @@
 /* See versions.h. */
 #include "versions.h"
 
-#include "apps/applying/folders.h"
+#include "interfaces/folders.h"
 #include "kit/texts.h"
 
 static struct fld_wish

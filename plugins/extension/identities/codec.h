@@ -7,7 +7,7 @@
 #include <muster/error.h>
 
 #include "base/vec.h"
-#include "rights/identities.h"
+#include "interfaces/identities.h"
 
 enum { IDN_ID_DIGITS = 16, IDN_HASH_DIGITS = 64, IDN_PLACES_MAX = 64 };
 

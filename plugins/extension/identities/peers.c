@@ -2,7 +2,7 @@
  * lines reach}. The question also has "since", the last "upto" of that standby. */
 #include "peers.h"
 
-#include "peers/seats.h"
+#include "interfaces/seats.h"
 
 #define PEER_PATH IDN_PATH "/peer"
 

@@ -24,7 +24,7 @@ bool idn_wants_own(const struct idn_book *b);
 /* Is this the name of the record, or of one of its agents? */
 bool idn_has_name(const struct idn_record *r, const char *name);
 
-/* These four are the calls of rights/identities.h. */
+/* These four are the calls of interfaces/identities.h. */
 const char *idn_revocation(const struct idn_book *b, const char *principal);
 int idn_admit(const struct idn_world *w,
               const char *principal,

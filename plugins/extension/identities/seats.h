@@ -1,6 +1,6 @@
 /* What this leader has seen of each agent: the kind of credential on its link, and the
  * pushed images that it was told to use. Nothing of it is stored. Functions with `void
- * *instance` are calls of rights/identities.h. Loop thread. */
+ * *instance` are calls of interfaces/identities.h. Loop thread. */
 #ifndef IDENTITIES_SEATS_H
 #define IDENTITIES_SEATS_H
 

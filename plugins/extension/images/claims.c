@@ -2,8 +2,8 @@
 #include "claims.h"
 
 #include "codec.h"
+#include "interfaces/platforms.h"
 #include "kit/alloc.h"
-#include "views/platforms.h"
 
 struct claim {
     struct mu_list link;

@@ -1,10 +1,10 @@
 /* On an agent: asks the leader for the copy of an image that the registry has refused,
  * and serves the copy while a containerizer pulls it. See find_copy() in
- * containers/images/pushed.h. Loop thread. */
+ * interfaces/pushed_images.h. Loop thread. */
 #ifndef IMAGES_CLAIMS_H
 #define IMAGES_CLAIMS_H
 
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 #include "registry.h"
 
 struct img_claims {

@@ -9,7 +9,7 @@
 #include "containers/images/codec_credentials.h"
 #include "containers/images/packed.h"
 #include "containers/images/pins.h"
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"

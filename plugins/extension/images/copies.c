@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
+#include "interfaces/seats.h"
 #include "kit/alloc.h"
-#include "peers/seats.h"
 
 #define HAVE_PATH IMG_PATH "/masters/have"
 #define WANTED_PATH IMG_PATH "/masters/wanted"

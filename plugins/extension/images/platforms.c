@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "interfaces/platforms.h"
 #include "kit/json_members.h"
-#include "views/platforms.h"
 
 enum { PLATFORMS_MAX = 16 };
 

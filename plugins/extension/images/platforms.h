@@ -5,7 +5,7 @@
 #include <muster/json_writer.h>
 
 #include "calls.h"
-#include "views/platforms.h"
+#include "interfaces/platforms.h"
 
 /* Write the members "platforms" and "platforms_known" of GET /muster/images. */
 /* The leader's own platform stands in for one that is not known. */

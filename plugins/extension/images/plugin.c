@@ -1,9 +1,9 @@
 /* The extension `images`: pushed images on masters and agents. See README.md. */
 #include <muster/kind/extension.h>
 
-#include "apps/applying/projects.h"
 #include "claims.h"
-#include "containers/images/pushed.h"
+#include "interfaces/projects.h"
+#include "interfaces/pushed_images.h"
 #include "keeper.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"

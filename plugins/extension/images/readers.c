@@ -2,8 +2,8 @@
 #include "readers.h"
 
 #include "containers/images/kept.h"
+#include "interfaces/identities.h"
 #include "kit/alloc.h"
-#include "rights/identities.h"
 
 #define READERS_PATH IMG_PATH "/masters/readers/"
 

@@ -5,11 +5,11 @@
 
 #include <muster/jobs.h>
 
-#include "apps/active_runs.h"
-#include "apps/applying/projects.h"
 #include "containers/images/kept.h"
 #include "containers/images/pins.h"
-#include "containers/images/pushed.h"
+#include "interfaces/active_runs.h"
+#include "interfaces/projects.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
 

@@ -78,7 +78,7 @@ int img_find_users(struct img_records *r);
 /* Return a phrase if images may have users that the leader cannot find, or else NULL. */
 const char *img_records_blindness(const struct img_records *r);
 void img_records_problems(struct img_records *r, const struct mu_problem_reader *reader);
-/* See containers/images/pushed.h. */
+/* See interfaces/pushed_images.h. */
 int img_records_refusal(struct img_records *r,
                         const char *path,
                         const char *image,

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "codec.h"
-#include "containers/images/pushed.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
 

@@ -26,7 +26,7 @@ struct img_registry {
     uint64_t answered_ms;
 };
 
-/* See containers/images/pushed.h. */
+/* See interfaces/pushed_images.h. */
 void img_registry_hold(struct img_registry *g, const char *image);
 void img_registry_let_go(struct img_registry *g, const char *image);
 const char *img_registry_trouble(const struct img_registry *g, const char *image);

@@ -1,4 +1,4 @@
-/* Provides the blobs of a task's `files` on an agent. containers/images/pushed.h has the
+/* Provides the blobs of a task's `files` on an agent. interfaces/pushed_images.h has the
  * calls, and containers/images/packed.h the format.
  *
  * A request handles one blob after the other. Requests for the same blob share one

@@ -26,6 +26,7 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
+#include "interfaces/identities.h"
 #include "join/header_limit.h"
 #include "join/join_tokens.h"
 #include "join/one_port.h"
@@ -33,7 +34,6 @@
 #include "join/secure_dir.h"
 #include "kit/codec_routes.h"
 #include "kit/openapi.h"
-#include "rights/identities.h"
 
 #include "extension_join_server_openapi.h" /* NOLINT(include): the build makes it */
 

@@ -11,6 +11,7 @@
 #include "apps/task_key.h"
 #include "base/map.h"
 #include "guard.h"
+#include "interfaces/judge.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "rule.h"

@@ -5,11 +5,11 @@
 
 #include <muster/kind/api.h>
 
+#include "interfaces/seats.h"
 #include "kit/master_calls.h"
 #include "kit/records.h"
 #include "kit/route_table.h"
 #include "membership.h"
-#include "peers/seats.h"
 #include "zk/session.h"
 
 #define MASTERS_PATH "/muster/masters"

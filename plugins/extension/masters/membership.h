@@ -3,7 +3,7 @@
  * new leader continues where the last one has stopped.
  *
  * ZooKeeper's configuration decides who votes. The roster's seats copy it, and the logs
- * follow the seats (peers/seats.h). */
+ * follow the seats (interfaces/seats.h). */
 #ifndef MASTERS_MEMBERSHIP_H
 #define MASTERS_MEMBERSHIP_H
 

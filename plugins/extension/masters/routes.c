@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "codec.h"
-#include "containers/images/pushed.h"
 #include "driver.h"
+#include "interfaces/pushed_images.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "kit/json_members.h"

@@ -2,8 +2,8 @@
 #include "manage.h"
 
 #include "admin_password.h"
+#include "interfaces/isolation.h"
 #include "kit/texts.h"
-#include "services/traffic/isolation.h"
 #include "sign_in.h"
 
 enum { USERS_MAX = 1000, TOKENS_MAX = 10000, OWN_TOKENS_MAX = 100, DAY_S = 24 * 3600 };

@@ -4,7 +4,7 @@
 #define PEOPLE_MANAGE_H
 
 #include "driver.h"
-#include "views/supplies.h"
+#include "interfaces/supplies.h"
 
 bool ppl_may_manage_users(const struct people *p, const char *principal);
 bool ppl_may_make_tokens(const struct people *p, const char *principal);

@@ -4,7 +4,7 @@
 #ifndef PRJ_CODEC_VARIABLE_USES_H
 #define PRJ_CODEC_VARIABLE_USES_H
 
-#include "apps/applying/projects.h"
+#include "interfaces/projects.h"
 
 /* See `each_variable_use` of struct plug_project_calls. */
 void prj_each_variable_use(void *instance,

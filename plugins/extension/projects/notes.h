@@ -3,7 +3,7 @@
 #ifndef PRJ_NOTES_H
 #define PRJ_NOTES_H
 
-#include "apps/applying/projects.h"
+#include "interfaces/projects.h"
 #include "project.h"
 
 void prj_on_event(void *prj, const struct mu_event *ev);

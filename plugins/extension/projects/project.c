@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "apps/applying/turns.h"
 #include "base/hash.h"
+#include "interfaces/turns.h"
 
 /* One look, and one commit, serve a whole burst of deployments. */
 enum { DEPLOYMENT_DELAY_MS = 200 };

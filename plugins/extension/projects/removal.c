@@ -5,7 +5,6 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_secrets.h"
-#include "apps/applying/projects.h"
 #include "apps/compose/volumes.h"
 #include "apps/compose/wording.h"
 #include "apps/mounts/mounts.h"
@@ -13,6 +12,7 @@
 #include "apps/retention.h"
 #include "apps/secret_names.h"
 #include "definitions/app_id.h"
+#include "interfaces/projects.h"
 #include "kit/texts.h"
 
 struct removal {

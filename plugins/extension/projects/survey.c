@@ -4,10 +4,10 @@
 #include <errno.h>
 
 #include "apps/applying/project_keys.h"
-#include "apps/applying/projects.h"
 #include "apps/compose/wording.h"
 #include "apps/compose_service.h"
 #include "definitions/app_id.h"
+#include "interfaces/projects.h"
 #include "kit/first_clause.h"
 #include "kit/texts.h"
 #include "rights/walls.h"

@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/host_calls.h"
-#include "peers/app_registry.h"
+#include "interfaces/app_registry.h"
 
 #define PATH "/api/v1/state-check"
 #define NAME_SIGNS "abcdefghijklmnopqrstuvwxyz0123456789_"

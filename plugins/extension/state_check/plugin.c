@@ -4,9 +4,9 @@
 
 #include <muster/kind/extension.h>
 
+#include "interfaces/app_registry.h"
 #include "kit/alloc.h"
 #include "masters.h"
-#include "peers/app_registry.h"
 #include "record.h"
 
 struct state_check {

@@ -4,9 +4,9 @@
 #include <fcntl.h>
 #include <string.h>
 
+#include "interfaces/app_registry.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
-#include "peers/app_registry.h"
 
 #define FILE_NAME "app_registry"
 #define SPLIT_LINE "split\n"

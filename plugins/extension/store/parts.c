@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "interfaces/supplies.h"
 #include "kit/alloc.h"
-#include "views/supplies.h"
 
 /* A part lives as long as the process, so callbacks may close it at any time. */
 struct mu_store {

@@ -29,7 +29,7 @@ void sup_probe_start(struct sup_probe *p);
 void sup_probe_stop(struct sup_probe *p);
 /* As sup_stall_hung_ms(). */
 uint64_t sup_probe_hung_ms(const struct sup_probe *p);
-/* As in <peers/fitness.h>. */
+/* As in <interfaces/fitness.h>. */
 const char *sup_probe_why_yield(const struct sup_probe *p);
 /* Respond to another master's request for SUP_PROBE_PATH. */
 void sup_probe_reply(const struct sup_probe *p, struct mu_http_exchange *x);

@@ -10,7 +10,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "containers/engine_test.h"
+#include "interfaces/engine_test.h"
+#include "interfaces/tls_ends.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "places.h"

@@ -2,9 +2,9 @@
 #include "places.h"
 
 #include "codec.h"
+#include "interfaces/supplies.h"
 #include "kit/alloc.h"
 #include "views/free_space.h"
-#include "views/supplies.h"
 
 enum { PLACES_MAX = 256 };
 

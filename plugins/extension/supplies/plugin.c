@@ -3,14 +3,14 @@
 
 #include "codec.h"
 #include "disk_probe.h"
+#include "interfaces/fitness.h"
+#include "interfaces/supplies.h"
+#include "interfaces/volume_usage.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
 #include "kit/openapi.h"
 #include "members.h"
-#include "peers/fitness.h"
-#include "views/supplies.h"
-#include "views/volume_usage.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
 

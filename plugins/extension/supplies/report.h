@@ -6,7 +6,7 @@
 #include <muster/task.h>
 
 #include "base/vec.h"
-#include "views/platforms.h"
+#include "interfaces/platforms.h"
 
 /* The longest list and the longest text. A whole report fits into a line of a channel. */
 enum { SUP_LIST_MAX = 64, SUP_TEXT_MAX = 200, SUP_PROBLEM_MAX = 600 };

@@ -4,9 +4,9 @@
 #include <muster/buf.h>
 #include <muster/time.h>
 
+#include "interfaces/supplies.h"
 #include "kit/alloc.h"
 #include "views/problem_keys.h"
-#include "views/supplies.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 enum {

@@ -9,8 +9,8 @@
 
 #include "base/map.h"
 #include "clocks.h"
+#include "interfaces/host_memory.h"
 #include "report.h"
-#include "views/host_memory.h"
 
 struct sup_rules {
     uint32_t disk_percent;   /* a disk that is fuller is a problem */

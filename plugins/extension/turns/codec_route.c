@@ -1,8 +1,8 @@
 /* See codec_route.h. */
 #include "codec_route.h"
 
-#include "apps/applying/turns.h"
 #include "base/vec.h"
+#include "interfaces/turns.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 #include "rights/viewer.h"

@@ -2,8 +2,8 @@
  */
 #include <muster/kind/extension.h>
 
-#include "apps/applying/turns.h"
 #include "codec_route.h"
+#include "interfaces/turns.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 

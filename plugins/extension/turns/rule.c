@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
-#include "apps/applying/turns.h"
 #include "apps/rollback/protection.h"
 #include "base/hash.h"
+#include "interfaces/turns.h"
 #include "kit/alloc.h"
 
 struct trn_name trn_name_of(const char *path)

@@ -10,7 +10,7 @@
 #include <muster/jobs.h>
 #include <muster/locked/framework.h>
 
-#include "apps/active_runs.h"
+#include "interfaces/active_runs.h"
 #include "machine/machine.h"
 
 struct jobs_driver;

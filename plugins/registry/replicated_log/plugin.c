@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "health.h"
+#include "interfaces/seats.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "log.h"
@@ -23,7 +24,6 @@
 #include "masters/outgoing.h"
 #include "masters/zk_members.h"
 #include "paxos/types.h"
-#include "peers/seats.h"
 #include "space.h"
 #include "zk/flags.h"
 

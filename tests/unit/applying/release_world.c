@@ -6,11 +6,11 @@
 #include <muster/locked/api.h>
 #include <muster/plugin.h>
 
-#include "apps/applying/projects.h"
 #include "apps/secret_names.h"
 #include "base/prng.h"
 #include "cm.h"
 #include "codec_records.h"
+#include "interfaces/projects.h"
 #include "kit/codec_routes.h"
 #include "notes.h"
 #include "operation.h"

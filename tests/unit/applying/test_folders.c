@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "apps/applying/folders.h"
 #include "apps/applying/shelf_paths.h"
 #include "apps/applying/stage_files.h"
 #include "extension/folders/exchange.h"
 #include "extension/folders/stage.h"
+#include "interfaces/folders.h"
 #include "kit/files.h"
 #include "kit/tree.h"
 

@@ -1,8 +1,8 @@
 /* The verdicts that depend on agents and approvals, and the names of settings. */
 #include "unit/base/cm.h"
 
+#include "interfaces/approvals.h"
 #include "kit/alloc.h"
-#include "rights/approvals.h"
 #include "rights/settings.h"
 #include "rights/verdict.h"
 

@@ -5,8 +5,8 @@
  * true state, of which a new leader hears late. */
 #include "residents_kit.h"
 
+#include "interfaces/role_check.h"
 #include "machine/deployments/handover.h"
-#include "services/traffic/role_check.h"
 
 enum { TICK_MS = 250, SEEDS = 6 };
 enum shape { RESIDENT, STATELESS, STOPS_FIRST, EVERY_HOST, SHAPES };

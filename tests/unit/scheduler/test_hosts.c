@@ -3,10 +3,10 @@
 #include "world.h"
 
 #include "apps/app_failover.h"
+#include "interfaces/host_memory.h"
 #include "machine/launch/spread.h"
 #include "machine/moves/balance.h"
 #include "machine/moves/crowding.h"
-#include "views/host_memory.h"
 
 #define MINUTE_MS 60000u
 

@@ -14,9 +14,9 @@
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
 #include "apps/prepared_view.h"
+#include "interfaces/gateway_keys.h"
+#include "interfaces/identities.h"
 #include "kit/alloc.h"
-#include "rights/identities.h"
-#include "services/traffic/gateway_keys.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 /* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for

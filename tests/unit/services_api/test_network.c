@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
+#include "interfaces/identities.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
 #include "private/answers.h"
 #include "private/why.h"
-#include "rights/identities.h"
 #include "world.h"
 
 #define DB "shop_db.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"

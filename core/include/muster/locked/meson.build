@@ -11,7 +11,7 @@ foreach part : [mu_base, mu_codec, mu_backup, mu_store, plug_common, plug_images
 endforeach
 static_library('muster-locked', objects: locked_objects, install: true, install_dir: get_option('libdir') / 'muster')
 locked_includedir = get_option('prefix') / get_option('includedir') / 'muster/locked/lib'
-meson.add_install_script(copy_headers, meson.project_source_root() / 'lib', locked_includedir, 'base domain codec backup store kit apps containers peers rights services/traffic views'.split())
+meson.add_install_script(copy_headers, meson.project_source_root() / 'lib', locked_includedir, 'base domain codec backup store kit apps containers interfaces peers rights services/traffic views'.split())
 # A path that a release has installed stays.
 meson.add_install_script(copy_headers, '--moved', files('moved-headers.txt'), locked_includedir)
 import('pkgconfig').generate(name: 'muster-locked', description: 'locked plugin interface of the Muster cluster manager',

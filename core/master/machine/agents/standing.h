@@ -5,7 +5,7 @@
 #define MU_MASTER_AGENTS_STANDING_H
 
 #include "domain/message.h"
-#include "rights/identities.h"
+#include "interfaces/identities.h"
 
 /* `master` is the struct master. */
 struct plug_standing master_agent_standing(const void *master, const char *agent_id);

@@ -7,13 +7,13 @@
 
 #include "answers.h"
 #include "apps/app_secrets.h"
-#include "apps/applying/projects.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "batch/codec_job_batch.h"
 #include "batch/engines.h"
 #include "changes.h"
 #include "definitions/changes/codec_shown.h"
+#include "interfaces/projects.h"
 #include "rights.h"
 #include "rights/walls.h"
 

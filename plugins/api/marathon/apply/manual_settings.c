@@ -3,8 +3,8 @@
 
 #include "apps/applying/manual.h"
 #include "apps/applying/owners.h"
-#include "apps/applying/projects.h"
 #include "endpoints/lookup.h"
+#include "interfaces/projects.h"
 #include "kit/alloc.h"
 #include "rights/walls.h"
 

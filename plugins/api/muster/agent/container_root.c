@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
-#include "apps/applying/folders.h"
 #include "containers/volume_files.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 

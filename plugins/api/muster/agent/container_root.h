@@ -6,7 +6,7 @@
 #ifndef MST_CONTAINER_ROOT_H
 #define MST_CONTAINER_ROOT_H
 
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 
 /* Check the orders, and open the folder for vf_run(). Returns the descriptor, or an
  * error. */

@@ -17,7 +17,7 @@
 
 #include "agent/exec_frames.h"
 #include "agent/sandbox.h"
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "requests/answers.h"
@@ -37,7 +37,7 @@ struct mst_session {
     struct mst_session *next;
     struct mst *m;
     struct plug_entered program;
-    struct mu_exec_call *of_core; /* NULL: the program is from containers/entrance.h */
+    struct mu_exec_call *of_core; /* NULL: the program is from interfaces/entrance.h */
     struct mu_stream *stream;     /* NULL: the connection has ended */
     struct mu_buf input;          /* frames that are not handled yet */
     bool is_full;                 /* the program accepts no input at the moment */

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "apps/app_of_task.h"
-#include "containers/entrance.h"
 #include "containers/sandboxes.h"
+#include "interfaces/entrance.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "requests/answers.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "apps/app_of_task.h"
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 #include "kit/relay_body.h"
 #include "master/leader.h"
 #include "peers/refusal.h"

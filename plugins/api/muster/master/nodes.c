@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "definitions/json/members.h"
+#include "interfaces/floating.h"
+#include "interfaces/host_memory.h"
+#include "interfaces/supplies.h"
 #include "kit/json_members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
@@ -12,10 +15,7 @@
 #include "requests/answers.h"
 #include "views/absence.h"
 #include "views/clone_view.h"
-#include "views/floating.h"
-#include "views/host_memory.h"
 #include "views/runtimes.h"
-#include "views/supplies.h"
 #include "views/version_member.h"
 
 /* A cluster whose hosts come and go can remember 100000 unreachable agents. */

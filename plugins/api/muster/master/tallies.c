@@ -7,9 +7,9 @@
 
 #include "apps/task_key.h"
 #include "base/map.h"
+#include "interfaces/connection_counts.h"
 #include "kit/alloc.h"
 #include "master/history.h"
-#include "views/connection_counts.h"
 
 /* In place of a definition's last_config_ms: the requests that found no instance. */
 #define REFUSED (-1)

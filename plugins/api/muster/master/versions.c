@@ -5,13 +5,13 @@
 
 #include <muster/time.h>
 
-#include "apps/applying/projects.h"
 #include "apps/compose/wording.h"
 #include "apps/rollback/protection.h"
 #include "base/parse.h"
 #include "containers/images/pins.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_service_keys.h"
+#include "interfaces/projects.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/no_work.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "apps/compose/wording.h"
-#include "apps/last_backup.h"
+#include "interfaces/last_backup.h"
 #include "kit/alloc.h"
 #include "views/problem_keys.h"
 

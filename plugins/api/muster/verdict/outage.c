@@ -5,7 +5,7 @@
 
 #include "apps/backups/recovery.h"
 #include "apps/compose/wording.h"
-#include "apps/last_backup.h"
+#include "interfaces/last_backup.h"
 #include "verdict/words.h"
 
 /* The hosts report requests every few seconds, and a program that has just started may

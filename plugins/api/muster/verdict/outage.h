@@ -35,7 +35,7 @@ struct mst_outage_facts {
     /* A lost host, if no gateway serves the app. NULL: none. */
     const char *gateway_host;
     /* The other members are only for the sentence. */
-    int64_t backup_ms;          /* of app->stranded, as in apps/last_backup.h */
+    int64_t backup_ms;          /* of app->stranded, as in interfaces/last_backup.h */
     const char *dependent_site; /* NULL: none */
     /* The dependency with the worst trouble. */
     enum mst_need need;

@@ -7,6 +7,7 @@
 #include "apps/compose/volumes.h"
 #include "apps/home_keys.h"
 #include "apps/retention.h"
+#include "interfaces/volume_usage.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/no_work.h"
@@ -15,7 +16,6 @@
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "views/absence.h"
-#include "views/volume_usage.h"
 #include "volumes/inventory.h"
 
 /* Write what a deletion of the app would do with the data on this agent. */

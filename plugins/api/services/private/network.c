@@ -7,10 +7,10 @@
 #include "../catalog.h"
 #include "../nodes.h"
 #include "../vips.h"
+#include "interfaces/identities.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
-#include "rights/identities.h"
 
 /* The keys in the store. That of a holder is the id of its node. */
 #define RANGE_KEY "range"

@@ -7,11 +7,11 @@
 #include "../doors.h"
 #include "apps/app_ports.h"
 #include "config.h"
+#include "interfaces/role_check.h"
 #include "kit/alloc.h"
 #include "kit/leadership.h"
 #include "rights/viewer.h"
 #include "services/codec.h"
-#include "services/traffic/role_check.h"
 
 enum {
     /* Traefik applies a change up to 2 s after it has fetched it (its option

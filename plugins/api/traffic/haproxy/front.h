@@ -1,12 +1,12 @@
 /* The gateway's health address and floating addresses, as parts of its configuration.
- * services/traffic/gateway.h has the other side. The functions write nothing if the front
+ * interfaces/gateway.h has the other side. The functions write nothing if the front
  * is NULL. No I/O. */
 #ifndef HAP_FRONT_H
 #define HAP_FRONT_H
 
 #include <muster/buf.h>
 
-#include "services/traffic/gateway.h"
+#include "interfaces/gateway.h"
 
 struct hap_front {
     struct plug_gateway_wishes wishes;

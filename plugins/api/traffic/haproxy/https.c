@@ -10,10 +10,10 @@
 #include "answers.h"
 #include "base/base64.h"
 #include "config.h"
+#include "interfaces/gateway_keys.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/texts.h"
-#include "services/traffic/gateway_keys.h"
 
 /* The first line of a key's file. A reader of PEM skips it. */
 #define VERSION_LINE "# version "

@@ -5,9 +5,9 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "interfaces/role_check.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
-#include "services/traffic/role_check.h"
 #include "services/traffic/routes.h"
 #include "site_value.h"
 

@@ -5,8 +5,8 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "apps/engine_network.h"
 #include "claims.h"
+#include "interfaces/engine_network.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"

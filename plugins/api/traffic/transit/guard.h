@@ -8,7 +8,7 @@
 #ifndef TRF_GUARD_H
 #define TRF_GUARD_H
 
-#include "services/traffic/transit.h"
+#include "interfaces/transit.h"
 
 /* The caller may switch forwarding on until it calls trf_guard_end(), which it must do
  * after an error too. */

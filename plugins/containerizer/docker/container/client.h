@@ -8,7 +8,7 @@
 #define DKR_CONTAINER_CLIENT_H
 
 #include "container.h"
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 
 /* See `attach` of struct plug_entrance_calls. */
 int dkr_client_attach(void *instance,

@@ -1,8 +1,8 @@
 /* See folders.h. */
 #include "folders.h"
 
-#include "apps/applying/folders.h"
 #include "container.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 
 struct dkr_folder_wait {

@@ -6,8 +6,8 @@
 #ifndef DKR_CONTAINER_PRIVATE_H
 #define DKR_CONTAINER_PRIVATE_H
 
-#include "apps/engine_network.h"
 #include "container.h"
+#include "interfaces/engine_network.h"
 
 /* Their instance is the struct dkr_instance. */
 extern const struct plug_engine_network_calls dkr_private_engine_calls;

@@ -2,8 +2,8 @@
 #ifndef DKR_EXEC_DETACHED_H
 #define DKR_EXEC_DETACHED_H
 
-#include "containers/entrance.h"
 #include "driver.h"
+#include "interfaces/entrance.h"
 
 /* ended() reports the start, with the status 0. The calls of *out have no effect. */
 int dkr_exec_detached(struct dkr_instance *in,

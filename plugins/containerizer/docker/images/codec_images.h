@@ -54,7 +54,7 @@ MU_NODISCARD int dkr_decode_used_images(const char *body,
                                         struct dkr_stock *stock,
                                         struct mu_error *err);
 
-/* Turn the answer of GET /images/NAME/json into that of containers/images/facts.h. NULL:
+/* Turn the answer of GET /images/NAME/json into that of interfaces/image_facts.h. NULL:
  * it is not understood. The caller frees the text. */
 char *dkr_recode_facts(const char *name, const char *text, size_t len);
 

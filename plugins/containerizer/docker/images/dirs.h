@@ -1,10 +1,10 @@
 /* Names the directories in which the engine keeps images, containers and logs, so that
- * their disks are watched (views/supplies.h). Loop thread. */
+ * their disks are watched (interfaces/supplies.h). Loop thread. */
 #ifndef DKR_IMAGES_DIRS_H
 #define DKR_IMAGES_DIRS_H
 
 #include "engine/engine.h"
-#include "views/supplies.h"
+#include "interfaces/supplies.h"
 
 struct dkr_instance;
 

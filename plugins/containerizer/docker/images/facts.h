@@ -1,4 +1,4 @@
-/* Implements containers/images/facts.h. Loop thread. */
+/* Implements interfaces/image_facts.h. Loop thread. */
 #ifndef DKR_IMAGES_FACTS_H
 #define DKR_IMAGES_FACTS_H
 

@@ -4,8 +4,8 @@
 #include <jansson.h>
 
 #include "containers/docker/text.h"
-#include "containers/engine_test.h"
 #include "inputs.h"
+#include "interfaces/engine_test.h"
 
 #define TEST_MOUNT "/agent"
 

@@ -1,7 +1,7 @@
 /* See findings.h. */
 #include "findings.h"
 
-#include "containers/engine_test.h"
+#include "interfaces/engine_test.h"
 #include "kit/alloc.h"
 
 enum { CONFIRM_TEST_MS = 5000, REPEAT_TEST_MS = 30000, UNDECIDED_FACTOR_MAX = 120 };

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "containers/engine_test.h"
+#include "interfaces/engine_test.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/program_call.h"

@@ -6,8 +6,8 @@
 #ifndef DKR_SELF_TEST_RUN_H
 #define DKR_SELF_TEST_RUN_H
 
-#include "containers/engine_test.h"
 #include "instance.h"
+#include "interfaces/engine_test.h"
 
 /* Their instance is the struct dkr_instance. */
 extern const struct plug_engine_test_calls dkr_self_test_calls;

@@ -8,7 +8,7 @@
 #define NAT_DOCKER_TYPE_CLIENT_H
 
 #include "container/container.h"
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 
 /* See `attach` of struct plug_entrance_calls. */
 int nat_client_attach(void *instance,

@@ -1,9 +1,9 @@
-/* The interface "container_entrance" (containers/entrance.h) for native containers of the
+/* The interface "container_entrance" (interfaces/entrance.h) for native containers of the
  * type DOCKER. The instance is the struct nat_instance. Loop thread. */
 #ifndef NAT_DOCKER_TYPE_ENTRANCE_H
 #define NAT_DOCKER_TYPE_ENTRANCE_H
 
-#include "containers/entrance.h"
+#include "interfaces/entrance.h"
 
 extern const struct plug_entrance_calls nat_entrance_calls;
 

@@ -1,6 +1,6 @@
 #include "preparation.h"
 
-#include "apps/applying/folders.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "settings.h"
 

@@ -4,7 +4,7 @@
 #ifndef NAT_HELPER_ENGINE_TEST_H
 #define NAT_HELPER_ENGINE_TEST_H
 
-#include "containers/engine_test.h"
+#include "interfaces/engine_test.h"
 
 /* Check that the file holds the token, that the agent finds this process, and that the
  * server responds, unless it is NULL. Returns the exit code. */

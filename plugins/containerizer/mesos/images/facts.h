@@ -1,12 +1,12 @@
 /* The interfaces through which other plugins learn about this host's images: what an
- * image declares (containers/images/facts.h), and where the store is (views/supplies.h).
- * Loop thread only. */
+ * image declares (interfaces/image_facts.h), and where the store is
+ * (interfaces/supplies.h). Loop thread only. */
 #ifndef NAT_IMAGES_FACTS_H
 #define NAT_IMAGES_FACTS_H
 
-#include "containers/images/facts.h"
 #include "instance.h"
-#include "views/supplies.h"
+#include "interfaces/image_facts.h"
+#include "interfaces/supplies.h"
 
 extern const struct plug_facts_calls nat_facts_calls;
 extern const struct plug_engine_dirs_calls nat_dirs_calls;

@@ -13,11 +13,11 @@
 #include "containers/sandbox_file.h"
 #include "containers/task_network.h"
 #include "directory.h"
+#include "interfaces/transit.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "kit/list.h"
 #include "resolvers.h"
-#include "services/traffic/transit.h"
 #include "tool.h"
 
 enum {

@@ -12,8 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "apps/applying/folders.h"
 #include "base/hash.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "program/patch.h"

@@ -12,7 +12,7 @@
 void flo_views_list(const struct flo_leader *l, struct flo_ips *out);
 /* The member "addresses". */
 void flo_views_write(const struct flo_leader *l, struct mu_jw *w);
-/* As write_wait of views/floating.h. */
+/* As write_wait of interfaces/floating.h. */
 void flo_views_write_wait(const struct flo_leader *l,
                           const char *agent_id,
                           struct mu_jw *w);

@@ -4,8 +4,8 @@
 #ifndef PRJ_IMAGES_USERS_H
 #define PRJ_IMAGES_USERS_H
 
-#include "apps/applying/projects.h"
-#include "jobs/last_good.h"
+#include "interfaces/last_good_jobs.h"
+#include "interfaces/projects.h"
 #include "project.h"
 
 /* The lists borrow from the project. Release them with MU_VEC_RELEASE(). */

@@ -1,7 +1,7 @@
 /* See job_files.h. */
 #include "releases/job_files.h"
 
-#include "apps/applying/folders.h"
+#include "interfaces/folders.h"
 #include "kit/texts.h"
 
 /* Does `job` name files that `other` does not? Both may be NULL. */

@@ -2,7 +2,7 @@
 #include "releases/runner.h"
 
 #include "apps/applying/guards.h"
-#include "apps/applying/projects.h"
+#include "interfaces/projects.h"
 #include "kit/hops.h"
 #include "kit/texts.h"
 #include "releases/booking.h"

@@ -79,7 +79,7 @@ struct scheduler_config {
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
     /* Is the measured free space of this agent low (views/free_space.h)? May be NULL. */
     bool (*is_low_on_space)(void *arg, const char *agent_id);
-    /* Return its enum plug_memory_level (views/host_memory.h). May be NULL. */
+    /* Return its enum plug_memory_level (interfaces/host_memory.h). May be NULL. */
     uint32_t (*memory_level)(void *arg, const char *agent_id);
     /* Is the instance with this number known to have no backup? May be NULL. */
     bool (*lacks_backup)(void *arg, const struct mu_app *app, uint32_t number);

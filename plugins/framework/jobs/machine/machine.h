@@ -16,8 +16,8 @@
 #include "cron/cron.h"
 #include "domain/message.h"
 #include "domain/now.h"
+#include "interfaces/last_good_jobs.h"
 #include "jobs/calls.h"
-#include "jobs/last_good.h"
 #include "launch/group_quota.h"
 
 struct jobs_machine;
@@ -277,7 +277,7 @@ bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid);
 bool jobs_view_is_storing(const struct jobs_machine *m,
                           const char *id,
                           int64_t version_ms);
-/* See apps/active_runs.h. */
+/* See interfaces/active_runs.h. */
 void jobs_view_active(const struct jobs_machine *m,
                       void (*cb)(void *arg, const char *path, const struct mu_app *task),
                       void *arg);

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "../map/map.h"
+#include "interfaces/seats.h"
 #include "kit/alloc.h"
-#include "peers/seats.h"
 #include "zk/flags.h"
 #include "zk/session.h"
 

@@ -15,8 +15,8 @@
 
 #include "../map/store_state.h"
 #include "effects.h"
+#include "interfaces/seats.h"
 #include "messages/wire.h"
-#include "peers/seats.h"
 #include "replica/replay.h"
 #include "ring.h"
 

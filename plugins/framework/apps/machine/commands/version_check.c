@@ -10,9 +10,9 @@
 #include "containers/linux_info.h"
 #include "containers/partners.h"
 #include "domain/texts.h"
+#include "interfaces/role_check.h"
 #include "machine/machine.h"
 #include "services/traffic/evidence.h"
-#include "services/traffic/role_check.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
 {

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "interfaces/role_check.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
 #include "machine/tasks/tasks.h"
-#include "services/traffic/role_check.h"
 
 /* Tasks stop in this order. An unhealthy holder comes early, because the healthy
  * instances would wait for it for ever. */

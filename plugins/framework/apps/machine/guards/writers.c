@@ -7,6 +7,7 @@
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
+#include "interfaces/role_check.h"
 #include "machine/deployments/changes.h"
 #include "machine/guards/sharing.h"
 #include "machine/guards/writing.h"
@@ -14,7 +15,6 @@
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
-#include "services/traffic/role_check.h"
 
 /* ---- instances ---- */
 

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "domain/texts.h"
+#include "interfaces/role_check.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/handover.h"
@@ -19,7 +20,6 @@
 #include "machine/store/batch.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
-#include "services/traffic/role_check.h"
 
 /* If no offer contains a new home within this time, the request may have been lost. The
  * scheduler then gives up the home and makes a new one. Marathon has the same timeout

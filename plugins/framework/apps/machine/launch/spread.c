@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "interfaces/host_memory.h"
 #include "machine/apps/apps.h"
 #include "machine/homes/homes.h"
 #include "machine/launch/bad_host.h"
@@ -13,7 +14,6 @@
 #include "machine/launch/offers.h"
 #include "machine/machine.h"
 #include "machine/tasks/agents.h"
-#include "views/host_memory.h"
 
 /* A waiting app asks for all offers again after this time, because the emptier host may
  * have lost its room, or the master may hold its offer back. */
