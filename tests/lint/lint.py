@@ -5,7 +5,7 @@ Usage: lint.py ROOT            all rules
        lint.py ROOT --format   clang-format only (separate, because it is slower)
 
 The rules: a folder includes only certain other folders, and a .c file includes its own header
-first. Some functions are banned, and functions and the core have a maximum size. There are no
+first. Some functions are banned, and functions have a maximum size. There are no
 sleeps, disabled asserts, notes about unfinished work, or paths of one machine. No program matches Muster's own sentences. If a document names a file, that file must exist.
 The core names no back end.
 
@@ -272,7 +272,6 @@ DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s
 
 MAX_FUNCTION_LINES = 80
 MAX_FILE_BYTES = 512 * 1024
-MAX_CORE_LINES = 72000  # of C in core/. Do not raise it: a new feature is a plugin
 
 
 class Lint:
@@ -550,12 +549,6 @@ def check_named_files(lint, path, lines):
                     lint.say(path, number, "named-file", f"'{name}' does not exist")
 
 
-def check_core_size(lint, c_files):
-    total = sum((lint.root / path).read_bytes().count(b"\n") for path in c_files if path.startswith("core/"))
-    if total > MAX_CORE_LINES:
-        lint.say("core", 1, "core-size", f"{total} lines of C, {MAX_CORE_LINES} are allowed: move the feature into a plugin")
-
-
 def check_format(lint, files):
     tool = shutil.which("clang-format-14") or shutil.which("clang-format")
     if tool is None:
@@ -600,7 +593,6 @@ def main(argv):
             return status
         print(f"{len(c_files)} files, {lint.count} complaints")
         return 1 if lint.count else 0
-    check_core_size(lint, c_files)
     product = {}
     for path in files:
         if (root / path).stat().st_size > MAX_FILE_BYTES:

@@ -56,7 +56,6 @@ CASES = {
     "own-header": [("lib/base/vec.c", '#include <string.h>\n#include "base/vec.h"\n',
                     '#include "base/vec.h"\n#include <string.h>\n')],
     "file-bytes": [("heap.dump", "x" * 600000, "x" * 500000)],
-    "core-size": [("core/host/a.c", "int x;\n" * 72000, "int x;\n" * 71000)],
     "function-size": [("lib/base/a.c", LONG, "/* NOLINT(function-size): a table */\n" + LONG)],
     "unfinished": [("lib/base/a.c", "/* TODO later */\n", "/* done */\n")],
     "machine-path": [("docs/a.md", "see /home/joe/x\n", "see /var/lib/x\n")],
