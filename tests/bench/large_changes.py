@@ -74,15 +74,12 @@ def measure(table, tasks, agents=1000):
     with tempfile.TemporaryDirectory(prefix="muster-it-") as directory, unittest.mock.patch.dict(os.environ, MUSTER_LONG_TURN=f"{LONG_TURN_MS}ms"), \
             growth.World(1, directory, flags) as w, pathlib.Path(directory, "master.log").open(errors="replace") as log:
         w.start_agents(0, agents)
-        has_turns = "loop/longest_turn_secs" in cluster.request(w.port, "GET", "/metrics/snapshot")[2]
         for name, method, path, body, *begun in changes(w, tasks):
             time.sleep(LONG_TURN_MS / 10)  # after a line, the master does not log shorter turns for this long
             log.read()
             before = w.spent()
             with views.Waits(w.port, pause=0.002) as waits:
                 status, _, answer = cluster.request(w.api, method, path, body, timeout=300)
-                if status >= 400 and not has_turns:
-                    continue  # an older commit lacks the route or the member
                 cluster.check(status < 300, name, status, answer)
                 if begun:
                     time.sleep(1)
@@ -92,11 +89,9 @@ def measure(table, tasks, agents=1000):
             turns = re.findall(r'long turn of the event loop.*processor_ms=(\d+).*work="?([^"\n]*)', log.read())
             turn, work = max(((int(ms), work) for ms, work in turns), default=(0, ""))
             found[name] = turn, waits.longest * 1000
-            if has_turns:
-                table.row(f"  {name}", f"{turn} ms", "", f"{(w.spent() - before) / 1e9:.2f} s of processor time" + (f"; the turn ran {work}" if turn >= 10 else ""))
-    if has_turns:
-        worst = max(found, key=lambda name: found[name][0])
-        table.row(f"longest turn during any large change, {tasks} tasks", f"{found[worst][0]} ms", "< 20 ms", worst)
+            table.row(f"  {name}", f"{turn} ms", "", f"{(w.spent() - before) / 1e9:.2f} s of processor time" + (f"; the turn ran {work}" if turn >= 10 else ""))
+    worst = max(found, key=lambda name: found[name][0])
+    table.row(f"longest turn during any large change, {tasks} tasks", f"{found[worst][0]} ms", "< 20 ms", worst)
     worst = max(found, key=lambda name: found[name][1])
     table.row(f"longest wait during any large change, {tasks} tasks", f"{found[worst][1]:.0f} ms", "", worst)
 

@@ -124,11 +124,9 @@ def measure(table, tasks, words=()):
             if not words or any(word in path + suffix for word in words):
                 name = path.replace(ALL, "embed=...")[:44] + suffix
                 turn, wait, answer = found[name] = ask(ports, port, log, re.sub("|".join(values), lambda word: values[word[0]], path))
-                if has_turns:
-                    table.row(f"  {name}", f"{turn} ms", "", f"{answer}; another client waited {wait:.0f} ms")
+                table.row(f"  {name}", f"{turn} ms", "", f"{answer}; another client waited {wait:.0f} ms")
 
     with unittest.mock.patch.dict(os.environ, MUSTER_LONG_TURN="1ms"), views.tasks_running(tasks) as (ports, pid):
-        has_turns = "loop/longest_turn_secs" in cluster.request(ports["master"], "GET", "/metrics/snapshot")[2]
         values = furnish(ports["marathon"], tasks)
         with open(f"/proc/{pid}/fd/2", encoding="utf-8", errors="replace") as log:
             ask_all(dict.fromkeys([*OF_TASKS, *OF_MARATHON.values()]), "")
@@ -136,12 +134,11 @@ def measure(table, tasks, words=()):
             for first in range(0, tasks // 10, 1000):
                 jobs = [{"id": f"job-{n}", "run": {"cmd": "true", "cpus": 0.1, "mem": 32}} for n in range(first, first + 1000)]
                 status, _, answer = cluster.request(ports["marathon"], "POST", "/muster/jobs", {"jobs": jobs})
-                cluster.check(status < 300 or not has_turns, "the jobs are accepted", answer)  # an older commit has no jobs
+                cluster.check(status < 300, "the jobs are accepted", answer)
             ask_all(OF_JOBS, ", with jobs")
             ask_all(OF_MESOS_WITH_JOBS, ", with jobs", "master")
-    if has_turns:
-        worst = max(found, key=lambda name: found[name][0])
-        table.row(f"longest turn during any reading route, {tasks} tasks", f"{found[worst][0]} ms", "< 20 ms", worst)
+    worst = max(found, key=lambda name: found[name][0])
+    table.row(f"longest turn during any reading route, {tasks} tasks", f"{found[worst][0]} ms", "< 20 ms", worst)
     worst = max(found, key=lambda name: found[name][1])
     table.row(f"longest wait during any reading route, {tasks} tasks", f"{found[worst][1]:.0f} ms", "", worst)
 

@@ -277,7 +277,7 @@ def backup(scene, _):
     """After a failure, the latest backup of a service may be this one or an earlier one."""
     site = scene.site
     due = set(site.stored)
-    if type_in(scene, "muster volume backup shop" if site.old_hosts else "muster compose backup", preamble=IN_CHECKOUT) is None:
+    if type_in(scene, "muster compose backup", preamble=IN_CHECKOUT) is None:
         due &= site.backup.due if site.backup else set()
     site.backup = Backup("latest", due, None)
 

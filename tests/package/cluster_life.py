@@ -20,7 +20,7 @@ from cluster import check, wait
 from howto import Page
 
 IS_SHORT = bool(os.environ.get("TEST_SHORT"))
-RELEASE = "22b7807b"
+RELEASE = "a5d1cdc6"  # the previous release
 WEB = {**json.loads((ROOT / "docs/examples/web.json").read_text()), "instances": 3}
 # Without a command SAVE, this Redis writes its data only when it is stopped properly.
 DB = {"id": "/db", "cmd": "exec redis-server --port $PORT0 --dir data --save 86400 1 --protected-mode no", "cpus": 0.1, "mem": 64,
@@ -42,13 +42,13 @@ def provide_package():
 
 
 @functools.cache
-def released_package(commit=RELEASE):
+def released_package():
     def make(path):
         with tempfile.TemporaryDirectory() as source:
             call("git", "-c", "safe.directory=*", "clone", "--shared", "--no-checkout", ROOT, source)
-            call("git", "-C", source, "checkout", commit)
+            call("git", "-C", source, "checkout", RELEASE)
             shutil.copy(call("nice", f"{source}/scripts/package", env={**os.environ, "TEST_SHORT": "1"}).strip(), path)
-    return machines.cached(f"muster-{commit}.deb", make)
+    return machines.cached(f"muster-{RELEASE}.deb", make)
 
 
 @contextlib.contextmanager
@@ -395,11 +395,9 @@ def one_master_grows_to_five_and_recovers_from_a_lost_majority():
 def a_cluster_of_the_release_is_upgraded_and_gets_three_masters():
     with step(f"a cluster of {RELEASE}, as its manual made it"):
         hosts = host1, host2, host3 = new_hosts("host1", "host2", "host3", package=released_package())
-        host1.run("muster init; systemctl enable muster-master muster-agent; systemctl restart muster-master muster-agent")
-        wait(lambda: host1.attempt("muster status")[0] == 0, "the master answers")
+        host1.run("muster init --start")
         for host in host2, host3:
             join("agent", host1, host)
-            host.run("systemctl enable muster-agent && systemctl restart muster-agent")
         wait(lambda: host1.run("muster node list").count(" active ") == 3, "three agents are active")
         start_apps(host1)
     build = call("dpkg-deb", "--field", PACKAGE, "Version").strip().split("+")[1]
@@ -409,7 +407,6 @@ def a_cluster_of_the_release_is_upgraded_and_gets_three_masters():
                 host.install(PACKAGE)
                 wait(lambda: len(re.findall(f" active .*{build}", host1.attempt("muster node list")[1])) == count, f"the list shows {count} upgraded hosts")
         with step("three masters"):
-            host1.run("muster init --start")
             for host in host2, host3:
                 join("master", host1, host)
             check_cluster(host3, hosts)

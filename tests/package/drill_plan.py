@@ -115,7 +115,7 @@ class Plan(collections.namedtuple("Plan", "acts faults shapes old_acts")):
                 return tuple(step)
 
     def draw_upgrade(self, dice):
-        """The older version has fewer commands, and faults that no change can mend."""
+        """No fault is drawn, because no change can fix how the previous release handles it."""
         other = dice.choice((None, *self.old_acts))
         delay = dice.choice(DELAYS)
         return (Part("upgrade", None, 0, 0), *([Part(other, None, delay, delay)] if other else []))

@@ -21,7 +21,6 @@ from drill_plan import HOST, HOSTS, SIGNALS
 from drill_rules import Cause, Clock, Status
 from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, rent, sign_in
 
-OLD_RELEASE = "218d0b51"
 DISK = "5g"  # pushed images leave 2 GB free, and each restore keeps the old data
 FLOATING_IP = "10.0.0.100"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
@@ -138,7 +137,7 @@ class Site:
 
     def set_up(self, is_old):
         names = [f"host{number + 1}" for number in range(HOSTS)]
-        first, *others = hosts = rent(*names, "laptop", package=released_package(OLD_RELEASE) if is_old else PACKAGE, disk=DISK)[:HOSTS]
+        first, *others = hosts = rent(*names, "laptop", package=released_package() if is_old else PACKAGE, disk=DISK)[:HOSTS]
         self.old_hosts = list(hosts) if is_old else []
         point_dns(self, [first])
         init(self, first, "")

@@ -12,7 +12,6 @@ from cluster import check, wait
 from cluster_life import PACKAGE, ask, printed_join, provide_package, released_package, step, with_hosts
 from first_year import enter, rent
 
-OLD_RELEASE = "afe6d770"
 BACKUPS = "/mnt/backups"
 ADD_TARGET = f"muster backup target add shared {BACKUPS} --password-file=password"
 
@@ -23,7 +22,7 @@ def apply(host, definition):
 
 
 def downgrade(host):
-    host.copy(released_package(OLD_RELEASE), "old.deb")
+    host.copy(released_package(), "old.deb")
     host.run("dpkg -i old.deb")
 
 
@@ -40,14 +39,17 @@ def cgroup_of(host, seconds):
 
 @with_hosts
 def only_new_tasks_enter_the_slice():
-    host, = rent("host1", package=released_package(OLD_RELEASE))
+    host, = rent("host1", package=released_package())
     host.run("muster init --start; tar -C /usr -c bin/busybox | docker import - localhost/sleep")
+    host.run("echo task_slice= >>/etc/muster/agent.conf; systemctl restart muster-agent")
     groups = {9001: start_sleeper(host, 9001, True), 9002: start_sleeper(host, 9002, False)}
 
     def check_tasks():
         wait(lambda: all((ask(host, f"app show sleep{n}") or {}).get("mem_used") for n in groups if "docker" not in groups[n]), "native tasks are measured", 120, every=1)
         check({n: cgroup_of(host, n) for n in groups} == groups, "running tasks stay where they are", groups)
-    with step("an upgrade"):
+    with step("an upgrade, which switches the slice on"):
+        check("muster.slice" not in str(groups), "without the slice, tasks are outside", groups)
+        host.run("sed -i /^task_slice/d /etc/muster/agent.conf")
         host.install(PACKAGE)
         groups.update({9003: start_sleeper(host, 9003, True), 9004: start_sleeper(host, 9004, False)})
         check(groups[9003].startswith("/muster.slice/muster-docker.slice/") and groups[9004].startswith("/muster.slice/native/"), "new tasks are in the slice", groups)
@@ -105,7 +107,7 @@ def leader_of(hosts):
 
 @with_hosts
 def every_leader_saves_to_a_directory():
-    first, *others = hosts = rent("host1", "host2", "host3", package=released_package(OLD_RELEASE))
+    first, *others = hosts = rent("host1", "host2", "host3", package=released_package())
     storage = machines.WORK / "storage.img"
     call("mkfs.ext4", "-q", storage, "200m")
     call("mount", "--mkdir", "-o", "loop", storage, machines.WORK / "storage")
@@ -128,7 +130,7 @@ def every_leader_saves_to_a_directory():
                 break
         wait(has_saved, f"{host} saves the cluster", 180, every=1)
         wait(lambda: [t for t in (ask(host, "backup target list") or {}).get("targets", []) if not t["saving"] and "problem" not in t], "the target has no problem", 180, every=1)
-    with step("an upgrade shares a repository that only one master could use"):
+    with step("after an upgrade, all masters share a directory that only one owns"):
         for host in hosts:
             host.install(PACKAGE)
         for host in *others, first:
@@ -143,12 +145,12 @@ def every_leader_saves_to_a_directory():
         add_new = f"muster backup target add new {BACKUPS}/new --password-file=password"
         check("chgrp" in enter(first, add_new, status=1), "the remedy is named")
         enter(first, f"install -d -m 770 -g muster-backup {BACKUPS}/new && {add_new} && muster backup target remove new")
-    with step("after a downgrade, the master that could save before still can"):
+    with step("after a downgrade, the master still saves"):
         downgrade(first)
         saves_under(first)
 
 
 if __name__ == "__main__":
-    machines.isolate(lambda: released_package(OLD_RELEASE))
+    machines.isolate(released_package)
     provide_package()
     cluster.main(only_new_tasks_enter_the_slice, updated_libraries_are_picked_up_without_a_failed_request, every_leader_saves_to_a_directory)

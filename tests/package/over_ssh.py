@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`muster setup` and `muster upgrade` with the single-file client, on hosts with a real sshd and the manual's firewall. The cluster begins with the package of 0.5.0."""
+"""`muster setup` and `muster upgrade` with the single-file client, on hosts with a real sshd and the manual's firewall. The cluster begins with the previous release."""
 import contextlib
 import json
 import os
@@ -20,7 +20,6 @@ from cluster_life import PACKAGE, ask, leader, new_hosts, provide_package, relea
 sys.path.insert(0, str(ROOT / "tests/platforms"))
 from platform_kit import cached_folder, download  # noqa: E402
 
-OLD_RELEASE = "218d0b51"
 SUDO_PASSWORD = "it's a secret"
 THREE = "first free@host2 root@host3"
 WEB = {"id": "/web", "cmd": "echo hello >index.html; exec busybox httpd -f -p $PORT0", "instances": 3, "cpus": 0.1, "mem": 32, "portDefinitions": [{"name": "http"}],
@@ -60,7 +59,7 @@ def make_laptop():
     laptop, = machines.boot("laptop")
     call("dpkg-deb", "--extract", PACKAGE, "/run/unpacked")
     laptop.copy("/run/unpacked/usr/bin/muster", "/usr/local/bin/muster")
-    laptop.copy(released_package(OLD_RELEASE), "muster.deb")
+    laptop.copy(released_package(), "muster.deb")
     laptop.copy(PACKAGE, "new.deb")
     laptop.write(".ssh/config", "Host first\n HostName host1\n User root\nHost *\n BatchMode yes\n")
     laptop.run("ssh-keygen -q -N '' -t ed25519 -f .ssh/id_ed25519")
@@ -180,6 +179,7 @@ def hosts_become_a_cluster_and_are_upgraded():
     laptop.run("muster app create -", text=json.dumps(WEB))
     wait(lambda: set(map(visit, hosts)) == {200}, "all gateways serve")
     tasks = {task["id"] for task in ask(laptop, "task list")["tasks"]}
+    check(len(tasks) == 3, "three tasks run", tasks)
     with step("an upgrade, and one more host"), repeated(lambda: set(map(visit, hosts))) as statuses:
         upgrade(laptop, hosts)
         trust(laptop, rent("host4", laptop))
@@ -203,7 +203,6 @@ def hosts_without_docker_become_native():
     for host in hosts:
         host.run("dpkg --purge docker.io")
     setup = "muster setup first --containerizers=native"
-    type_in(laptop, setup, 1, "need Muster 0.6.0")
     interrupt(laptop, f"{setup} --package=new.deb", "apt-get --quiet --yes --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold --no-upgrade")
     type_in(laptop, "muster setup first --package=new.deb", says="With three hosts")
     type_in(laptop, f"{setup} root@host2 --package=new.deb", says="keeps its runtime")
@@ -221,11 +220,9 @@ def the_laptop_deploys_behind_nat_while_the_first_host_is_off():
     laptop.write(".ssh/config", "Host *\n BatchMode yes\n StrictHostKeyChecking accept-new\n")
     laptop.run("nft -f -", text=CLOUD)
     setup = "muster setup " + " ".join(f"root@{address}" for address in PUBLIC)
-    with step("a cluster of 0.5.0 is repaired"):
-        said = type_in(laptop, setup, says="could lose access")
-        check("may fail" not in said and "does not reach the master host2" in said, "setup promises nothing that it has not seen", said)
-        said = type_in(laptop, "muster upgrade new.deb", says="All hosts run the new package")
-        check("does not reach" not in said, "the upgrade lets the laptop reach every master", said)
+    with step("a setup, and an upgrade"):
+        said = type_in(laptop, setup, says="1 of its masters may fail") + type_in(laptop, "muster upgrade new.deb", says="All hosts run the new package")
+        check("does not reach" not in said, "the laptop reaches every master", said)
     said = type_in(laptop, "muster token create ci --role=deployer --apps=/web --ports=9000")
     token, urls = re.search(r"^mu_\w+$", said, re.M)[0], re.search(r"MUSTER_URL +(.*)", said)[1]
     check(set(urls.split(",")) == {f"https://{address}:5050" for address in PUBLIC}, "a pipeline gets the public addresses", urls)
@@ -247,6 +244,6 @@ def the_laptop_deploys_behind_nat_while_the_first_host_is_off():
 
 
 if __name__ == "__main__":
-    machines.isolate(sshd_and_sudo, lambda: released_package(OLD_RELEASE))
+    machines.isolate(sshd_and_sudo, released_package)
     provide_package()
     cluster.main(hosts_become_a_cluster_and_are_upgraded, hosts_without_docker_become_native, the_laptop_deploys_behind_nat_while_the_first_host_is_off)

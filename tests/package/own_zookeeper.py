@@ -76,7 +76,7 @@ def enabled_services_come_back_after_a_removal(hosts, package):
     check("Starting muster-master.service" in said and "Starting muster-agent.service" in said, "the installation says what it starts", said)
     check(host.attempt(ask.format("is-enabled"))[1].split() == ["enabled", "enabled", "disabled"], "the same services are enabled as before")
     wait_for_cluster(hosts[0])
-    host.run("systemctl disable --now muster-master muster-agent && apt remove -y muster")  # as the removal of 0.2.0 leaves them
+    host.run("systemctl disable --now muster-master muster-agent && apt remove -y muster")
     said = host.install(package)
     check("No service of Muster runs" in said and "Starting" not in said, "an installation that starts nothing says so", said)
 

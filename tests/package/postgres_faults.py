@@ -42,7 +42,6 @@ def open_etcd_ports(db):
 
 
 def a_released_database_is_upgraded_and_rolled_back(db):
-    check(len(open_etcd_ports(db)) == 6, "the released image lets anybody use etcd")
     with db.writer() as writer:
         new, old = db.standbys()
         db.deploy("db", [new])

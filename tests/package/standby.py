@@ -91,11 +91,10 @@ def the_orders_move_to_the_released_database(site):
     site.desk.run(f"muster volume delete {dropped}")
 
 
-def one_deploy_upgrades_it_and_closes_etcd(site):
+def one_deploy_upgrades_it_and_etcd_is_closed(site):
     def responses():
         probe = "for n in 0 1 2; do for port in 2379 2380; do wget -qO- http://$n.db:$port/version; done; done; true"
         return site.desk.run(f"muster task exec shop/web sh -c '{probe}'").count("etcdserver")
-    check(responses() == 6, "the web app reaches the released etcd")
     follow(site, "--overwrite", "git() { :; }")
     print(f"NUMBER gap of the upgrade: {site.planned(site.deploy).gap():.1f} s", flush=True)
     check(responses() == 0, "the web app gets no response from etcd")
@@ -293,7 +292,7 @@ def all_hosts_are_lost(site):
 
 
 STEPS = (a_single_database_takes_orders, a_major_upgrade_has_a_way_back, the_orders_move_to_the_released_database,
-         one_deploy_upgrades_it_and_closes_etcd, other_groups_reach_no_port, the_backup_proves_itself, the_primarys_disk_hangs,
+         one_deploy_upgrades_it_and_etcd_is_closed, other_groups_reach_no_port, the_backup_proves_itself, the_primarys_disk_hangs,
          leader_holder_and_primary_lose_their_power, the_primary_is_cut_off, planned_work_needs_one_switchover_each, both_passwords_change,
          a_standby_misses_more_than_the_primary_keeps, a_bad_dump_changes_nothing, a_restore_brings_deleted_orders_back,
          the_primarys_disk_is_lost, two_disks_are_lost, archiving_is_turned_on, orders_return_from_just_before_a_delete,

@@ -12,7 +12,7 @@ import time
 import machines
 from machines import ROOT, Machine, call
 from cluster import check, wait
-from cluster_life import PACKAGE, ask, give_runtime, is_native, join, leader, new_hosts, voters
+from cluster_life import PACKAGE, RELEASE, ask, give_runtime, is_native, join, leader, new_hosts, voters
 from first_year import REGISTRY, python_image
 from howto import Page
 from orders import SITE, Book, Client
@@ -46,7 +46,7 @@ def debian_image():
 
 def write_released_template(folder):
     folder.mkdir()
-    call("bash", "-o", "pipefail", "-c", f'git archive afe6d770:{TEMPLATE} | tar -xC "$0"', folder, cwd=ROOT)
+    call("bash", "-o", "pipefail", "-c", f'git archive {RELEASE}:{TEMPLATE} | tar -xC "$0"', folder, cwd=ROOT)
 
 
 def archive_settings(url, folder):
