@@ -1,10 +1,9 @@
-"""Compose services keep their host names and images through an upgrade. Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY."""
+"""Compose services keep their host names and images through an upgrade. Run under with-dockerd, with the previous release in MUSTER_TEST_OLD_BINARY."""
 import json
 import os
 
 import cluster
 import upgrade_kit
-import versions
 from cluster import check
 from differential_kit import Project, call, one_host, prepare_host
 from registry import Registry, busybox, save_image
@@ -33,7 +32,7 @@ def host_names(p):
 
 def start_old(c):
     for process in c.processes:
-        process.start = lambda process=process: upgrade_kit.run(process, versions.OLD)
+        process.start = lambda process=process: upgrade_kit.run(process, upgrade_kit.OLD)
     return c
 
 
@@ -56,14 +55,9 @@ def names_and_images_pass_an_upgrade():
                     "reader": service("reader", "shared:/data"), "named": service("named", "/data", hostname="written"),
                     "host": service("host", "/data", network_mode="host")}
         p.write("compose.yaml", json.dumps({"services": services, "volumes": {"own": None, "shared": None}}))
-        run(p, "compose up --wait", versions.OLD)
-        check("older than 0.5.0" in run(p, "compose restart db"), "the new CLI warns of the old leader's restart", p.said)
+        run(p, "compose up --wait", upgrade_kit.OLD)
         ids, names = {each["Id"] for each in p.containers()}, host_names(p)
-        for line in "compose pull db", "compose up --wait --pull=always db":
-            push("first")
-            run(p, line)
-            push("second")
-            check("muster app restart kept/db" in run(p, line, status=1), "the old leader cannot deploy the moved tag", p.said)
+        push("second")
         start_new(c)
         run(p, "compose up --wait")
         check({each["Id"] for each in p.containers()} == ids and len(ids) == 6, "the upgrade restarts nothing")
@@ -86,8 +80,8 @@ def names_and_images_pass_an_upgrade():
         for word in "third", "fourth":  # with an edit, and without one
             push(word)
             p.write(".env", "EDIT=1\n")
-            run(p, "compose pull db", versions.OLD)
-            run(p, "compose up --wait db", versions.OLD)
+            run(p, "compose pull db", upgrade_kit.OLD)
+            run(p, "compose up --wait db", upgrade_kit.OLD)
             runs(word, "the old CLI still deploys what it has pulled")
         run(p, "compose up --wait --scale replica=4")
         names = host_names(p)
@@ -105,7 +99,7 @@ def a_name_moves_with_its_volume():
     c.processes[0].args.append(f"--secrets_key={c.dir}/key")
     with start_old(c), Project("moved", c) as p:
         p.write("compose.yaml", json.dumps({"services": {"db": service("db", "own:/data")}, "volumes": {"own": None}}))
-        run(p, "apply -f compose.yaml --network=bridge", versions.OLD)
+        run(p, "apply -f compose.yaml --network=bridge", upgrade_kit.OLD)
         names = host_names(p)
         start_new(c)
         c.join()

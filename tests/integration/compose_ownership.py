@@ -1,11 +1,11 @@
-"""The volumes of Compose projects in large numbers, and through an upgrade. Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY."""
+"""The volumes of Compose projects in large numbers, and through an upgrade. Run under with-dockerd, with the previous release in MUSTER_TEST_OLD_BINARY."""
 import json
 
 import cluster
-import versions
 from cluster import check, wait
 from compose_identity import NEW, run, service, start_new, start_old
 from differential_kit import Project, one_host
+from upgrade_kit import OLD
 
 
 def two_hundred_projects_fit_on_40_gb():
@@ -30,13 +30,13 @@ def an_upgrade_moves_and_restarts_nothing():
         for name in "db", "pg":
             services = {name: service(name, "rows:/data"), "web": service("web", "./site:/site", "own:/own", "both:/both"), "cron": service("cron", "both:/both")}
             p.write("compose.yaml", json.dumps({"services": services, "volumes": {key: {"name": f"my-{key}"} for key in ("rows", "own", "both")}}))
-            run(p, "compose up --wait", versions.OLD)
+            run(p, "compose up --wait", OLD)
         before = state()
         run(p, "compose up --wait")
         check(state() == before, "the new CLI changes nothing under the old leader", p.said)
         start_new(c)
         run(p, "diff -f compose.yaml")
-        for binary in NEW, versions.OLD, NEW:
+        for binary in NEW, OLD, NEW:
             run(p, "compose up --wait", binary)
             check(state() == before, f"{binary} keeps all containers and volumes", p.said)
         run(p, "diff -f compose.yaml")
@@ -45,7 +45,7 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "compose down --remove-project")
 
 
-def the_former_cli_undoes_no_rename():
+def the_previous_cli_undoes_no_rename():
     with one_host() as c, Project("new_shop", c) as p:
         def deploy(name, key):
             services = {name: service(name, f"{key}:/data"), "web": service("web", "./settings:/settings", "own:/own")}
@@ -60,13 +60,10 @@ def the_former_cli_undoes_no_rename():
         deploy("db", "rows")
         deploy("pg", "rows")
         before = state()
-        run(p, "compose up --wait", versions.OLD)
+        run(p, "compose up --wait", OLD)
         check(state() == before, "labels, networks, sizes and containers stay", p.said, before, state())
-        deploy("pg", "renamed")
-        run(p, "compose up --wait", versions.OLD, status=1)
-        check("key was renamed" in p.said, "the leader refuses an empty volume for the new key", p.said)
         run(p, "compose down --remove-project")
 
 
 if __name__ == "__main__":
-    cluster.main(an_upgrade_moves_and_restarts_nothing, the_former_cli_undoes_no_rename, two_hundred_projects_fit_on_40_gb)
+    cluster.main(an_upgrade_moves_and_restarts_nothing, the_previous_cli_undoes_no_rename, two_hundred_projects_fit_on_40_gb)

@@ -13,7 +13,6 @@ from cluster import Cluster, check, wait
 from differential_kit import HOST, build, call
 
 SERVICE = {"image": "busybox", "pull_policy": "never", "command": "sleep 1000", "stop_grace_period": "0s", "restart": "always", "x-muster": {"release": {"watchSeconds": 0}}}
-RELEASED = os.environ.get("MUSTER_TEST_OLD_BINARY")
 TOKENS = {}
 CODES = {"destroys": "anonymousVolume", "A second instance": "secondInstance", "muster compose -p": "secondService", "an empty volume": "splitData",
          "no longer gets": "unmountedVolume", "the new, empty directory": "replacedBindMount"}
@@ -35,7 +34,7 @@ class Project:
     def write(self, services, **more):
         (self.dir / "compose.yaml").write_text(json.dumps({"services": {name: {**SERVICE, **keys} for name, keys in services.items()}, **more}))
 
-    def attempt(self, way, body=None, program=cluster.MUSTER, who=None):
+    def attempt(self, way, body=None, who=None):
         """`way` is a command line, or a method and a path. "@" stands for the project. Returns whether it has worked, and the output."""
         words = way.replace("@", self.name).split()
         token = TOKENS[who or self.who]
@@ -43,7 +42,7 @@ class Project:
             status, headers, value = cluster.request(C.api, *words, body, headers=people_kit.bearer(token))
             return status < 300, f"{headers.get('Warning', '')} {value}"
         env = {**os.environ, "MUSTER_URL": f"http://ci:{token}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
-        done = subprocess.run([program, *words], env=env, cwd=self.dir, input=body or "", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
+        done = subprocess.run([cluster.MUSTER, *words], env=env, cwd=self.dir, input=body or "", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
         return done.returncode == 0, done.stdout
 
     def do(self, way, body=None, **more):
@@ -116,16 +115,6 @@ def anonymous_volumes_are_not_destroyed():
                 write("third", **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}})
                 p.up()
                 p.do("compose -p @ restart")
-
-
-def a_released_client_keeps_its_temporary_volumes():
-    with Project("older", "deployer") as p:
-        for word in "first", "second":
-            p.write({"db": {"volumes": ["/data"], "environment": {"WORD": word}, "x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}}})
-            p.do("apply -f compose.yaml --name=@ --network=bridge", program=RELEASED)
-        p.do("compose -p @ restart --force", program=RELEASED)
-        p.do("compose -p @ down -v", program=RELEASED)
-        check(C.ask("GET", f"/v2/apps/{p.name}/db")[0] == 404, "the service is deleted")
 
 
 def shared_data(p):
@@ -282,7 +271,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
                              a_path_is_guarded_when_more_changes,
-                             *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings, a_released_client_keeps_its_temporary_volumes))
+                             *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -1,9 +1,5 @@
-"""`muster app delete` names the data and the apps that a deletion affects, and asks in a terminal.
-
-With the `muster` of ddc266ff in MUSTER_TEST_OLD_BINARY, only the test of that version runs."""
-import os
+"""`muster app delete` names the data and the apps that a deletion affects, and asks in a terminal."""
 import signal
-from unittest import mock
 
 import cluster
 from cluster import Cluster, check, wait
@@ -71,13 +67,5 @@ def a_terminal_is_asked_and_a_script_is_told():
             t.end(1)
 
 
-def an_older_master_is_known_to_keep_nothing():
-    new = cluster.MUSTER
-    with mock.patch.object(cluster, "MUSTER", os.environ["MUSTER_TEST_OLD_BINARY"]), Cluster(docker="") as c, mock.patch.object(cluster, "MUSTER", new):
-        create_database(c)
-        text = User(c).error("app", "delete", "shop/db")
-        check(VOLUME + "destroyed at once" in text and "restore" not in text, "the deletion warns", text)
-
-
 if __name__ == "__main__":
-    cluster.main(an_older_master_is_known_to_keep_nothing if "MUSTER_TEST_OLD_BINARY" in os.environ else a_terminal_is_asked_and_a_script_is_told)
+    cluster.main(a_terminal_is_asked_and_a_script_is_told)

@@ -173,7 +173,7 @@ def data_keeps_the_base_of_a_sibling_and_outlives_down():
             check(a.deploy(name="db") == kept and base_of(a, "base") == old, f"the base of the rollback returns after {command}")
 
 
-def the_build_of_the_older_client_gets_its_base():
+def a_stored_build_without_bases_stops_a_service_with_data():
     def forget_bases():
         image = HOST.app("/upgraded/web")["container"]["docker"]["image"]
         row = next(row for row in HOST.get("/muster/images")["images"] if row["name"] == image)
@@ -183,19 +183,12 @@ def the_build_of_the_older_client_gets_its_base():
     with Registry(has_password=False) as registry:
         base = move_base(registry, 1)
         a = Checkout("upgraded", {"compose.yaml": {"services": {"web": idle(build=".", volumes=["data:/data"])}, "volumes": {"data": {}}}, "Dockerfile": f"FROM {base}\nLABEL v=1\n"})
-        a.deploy()
-        old = base_of(a, "web")
-        forget_bases()
-        a.commit({"Dockerfile": f"FROM {base}\nLABEL v=2\n"})
         first = a.deploy()
-        check(base_of(a, "web") == old, "after a change, the layers confirm the base")
+        old = base_of(a, "web")
         forget_bases()
         move_base(registry, 2)
         a.sh(f"docker pull {base}")
-        a("compose up -d", 1, "--no-build", is_fresh=True)
-        check(a.deploy() == first and base_of(a, "web") == old, "the engine still knows the old base")
-        forget_bases()
-        a.commit({"Dockerfile": f"FROM {base}\nLABEL v=3\n"})
+        a.commit({"Dockerfile": f"FROM {base}\nLABEL v=2\n"})
         a("compose up -d", 1, "--pull always")
         check(a.deploy("--no-build") == first, "--no-build keeps the image")
         for flag in "--force", "--build":
@@ -239,18 +232,6 @@ def a_push_and_an_archive_give_the_same_image():
     saved = a("image push exported saved/web", PATH=path, DOCKER_HOST="", DOCKER_CONTEXT=a.sh("docker --config . context create own --docker host=$DOCKER_HOST"), DOCKER_CONFIG=str(a.dir))
     check("save" in a.sh("cat calls") and saved.split("@")[1] == direct.split("@")[1], "both ways give one digest", saved, direct)
     check("muster_export" not in a.sh("docker images"), "no tag is left")
-
-
-def the_modes_of_the_older_client_restart_nothing():
-    a = Checkout("older", {"compose.yaml": {"services": {"web": service(volumes=["./conf:/conf:ro", "./my.cnf:/my.cnf:ro", "./data:/data"])}},
-                           "conf/a": "1", "my.cnf": "1", "data/a": "1"}).clone()
-    a.sh(f"{os.path.abspath(os.environ['MUSTER_TEST_OLD_BINARY'])} compose up --wait")
-    tasks, ask = a("compose ps -q"), "compose exec -T web stat -c %a /conf /conf/a /my.cnf /data/a"
-    a("compose up --wait")
-    check(a("compose ps -q") == tasks and a(ask).split() == ["777", "666", "666", "664"], "only the volume changes", a(ask))
-    a.commit({"my.cnf": "2"})
-    a("compose up --wait")
-    check(a(ask).split() == ["775", "664", "664", "664"], "the next change corrects the copies", a(ask))
 
 
 def the_leader_limits_the_record_of_a_build():
@@ -339,8 +320,8 @@ def main():
             cluster.main(the_newest_build_of_the_same_inputs_is_deployed, the_leader_limits_the_record_of_a_build, neither_the_umask_nor_a_missing_env_file_matters,
                          a_deploy_from_other_sources_stops, a_base_image_stays_until_somebody_pulls, a_preview_builds_what_others_pull,
                          *[a_push_and_an_archive_give_the_same_image] * bool(sys.argv[1:]),
-                         *cluster.if_long(base_images_and_options_decide_too, the_build_of_the_older_client_gets_its_base, data_keeps_the_base_of_a_sibling_and_outlives_down,
-                                          the_modes_of_the_older_client_restart_nothing, the_origin_covers_secrets_jobs_and_plain_apps))
+                         *cluster.if_long(base_images_and_options_decide_too, a_stored_build_without_bases_stops_a_service_with_data, data_keeps_the_base_of_a_sibling_and_outlives_down,
+                                          the_origin_covers_secrets_jobs_and_plain_apps))
         except SystemExit as end:
             return end.code
 

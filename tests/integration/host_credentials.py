@@ -1,6 +1,6 @@
 """Each host has a credential of its own (docs/how-to/passwords.md). The hosts are folders.
 
-Run under with-zookeeper. With MUSTER_TEST_OLD_BINARY, the cluster that changes over begins with that version."""
+Run under with-zookeeper."""
 import base64
 import contextlib
 import json
@@ -9,9 +9,7 @@ import pathlib
 import shutil
 import socket
 import ssl
-import subprocess
 import tempfile
-import unittest.mock
 
 import cluster
 import secure
@@ -20,17 +18,12 @@ from ha_images import Image, digest
 from howto import Page
 from registry import PASSWORD, busybox, login, redirecting_registry, save_image
 
-OLD = os.environ.get("MUSTER_TEST_OLD_BINARY")
 PAGE = Page("passwords.md")
 UPGRADE_NOTES = Page("upgrade.md")
 
 
-def as_older():
-    return unittest.mock.patch.object(cluster, "MUSTER", OLD or cluster.MUSTER)
-
-
 class Site:
-    """m1 and m2 are masters, and m1 also has an agent. Processes have the names of their work directories."""
+    """m1 and m2 are masters, and m1 also has an agent. Processes have the names of their work directories. With is_shared, a process knows only the shared credential."""
 
     def __init__(self):
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="muster-identities-"))
@@ -53,33 +46,27 @@ class Site:
     def port(self, key):
         return self.ports.setdefault(key, free_ports(1)[0])
 
-    def launch(self, key, host, role, flags, is_old):
+    def launch(self, key, host, role, flags, is_shared):
         if key in self.processes:
             self.processes[key].stop()
         folder = self.hosts[host].dir
         saved = [f"--{line}" for line in (folder / f"config/{role}.conf").read_text().splitlines() if not line.startswith(("#", "services=", "gateway=", "master="))]
-        flags = [role, *saved, *flags, f"--work_dir={folder}/{key}", "--ip=127.0.0.1", f"--port={self.port(key)}", *(["--no-identities"] if is_old and not OLD else [])]
-        with as_older() if is_old else contextlib.nullcontext():
-            self.processes[key] = cluster.Process(flags, folder / f"{key}.log").start()
+        flags = [role, *saved, *flags, f"--work_dir={folder}/{key}", "--ip=127.0.0.1", f"--port={self.port(key)}", *(["--no-identities"] if is_shared else [])]
+        self.processes[key] = cluster.Process(flags, folder / f"{key}.log").start()
         return self.processes[key]
 
-    def master(self, host, is_old=False):
+    def master(self, host, is_shared=False):
         self.launch(host, host, "master", [f"--zk={self.zk}", "--registry=zk", "--hostname=localhost", f"--marathon_port={self.port(host + 'apps')}", "--agent_ping_timeout=2secs",
-                                           "--max_agent_ping_timeouts=60", "--images_disk_reserve=1MB"], is_old)
+                                           "--max_agent_ping_timeouts=60", "--images_disk_reserve=1MB"], is_shared)
         wait(lambda: secure.port_answers(self.port(host), self.ca), f"{host} knows a leader", every=0.2)
 
-    def agent(self, host, key=None, name=None, is_old=False):
+    def agent(self, host, key=None, name=None, is_shared=False):
         key = key or host + "agent"
         return self.launch(key, host, "agent", [f"--master={self.zk}", f"--hostname={name or host}", "--resources=cpus:1;mem:256;disk:100", "--containerizers=mesos",
-                                                f"--cgroups_root={self.root.name}{key}"], is_old)
+                                                f"--cgroups_root={self.root.name}{key}"], is_shared)
 
     def token(self, role, host, *options):
         return self.hosts["m1"].configure(role, "token", host, *options).split()[-1]
-
-    def post_token(self, token, **more):
-        """Send what the join command of 0.3.0 sends."""
-        key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", self.root / "m1/config/secure/host.key"], text=True)
-        return secure.ask(self.port("m1"), "/muster/join", self.ca, None, "POST", json.dumps({"token": token, "key": key, **more}))
 
     def join(self, role, host, *options):
         token = self.token(role, host, *options)
@@ -249,7 +236,7 @@ def the_token_decides_who_is_a_gateway(s):
     check(is_gateway(), "a plain token allows a gateway")
 
 
-def a_new_cluster_takes_an_older_master():
+def a_token_can_forbid_a_gateway():
     with Site() as s:
         s.hosts["m1"].configure("init")
         s.master("m1")
@@ -257,26 +244,6 @@ def a_new_cluster_takes_an_older_master():
         s.agent("a1")
         s.wait_for(a1="own")
         the_token_decides_who_is_a_gateway(s)
-        used = {"token": s.token("agent", "a2"), "claim": "0" * 40}
-        secret = json.loads(s.post_token(**used)[1])["secret"]
-        s.run("credential", "revoke", "a2")
-
-        if not OLD:
-            check(s.post_token(s.token("master", "m2"))[0] == 200, "an older master may join")
-        with as_older():
-            s.join("master", "m2")
-        s.wait_for(a1="shared")
-        check(json.loads(s.post_token(**used)[1])["secret"] == secret, "a revoked host that repeats its join does not get the shared credential")
-        check(s.post_token(s.token("agent", "a2", "--no-gateway"))[0] == 409, "a limit that cannot hold is refused")
-        s.master("m2", is_old=True)
-        wait(lambda: "lacks --secure_dir" in str(s.get("/muster/credentials", "obstacle")), "the leader sees the older master", every=0.3)
-        s.processes["m1"].stop()
-        wait(lambda: s.node("a1"), "the older master leads, and has the host", every=0.3)
-        s.master("m1")
-        s.master("m2")
-        s.wait_for(a1="own")
-        s.run("credential", "end-shared")
-        check(s.post_token(s.token("master", "m3"))[0] == 409, "no older master undoes the end of the shared credential")
 
 
 def a_hand_made_credential_still_works(s):
@@ -298,18 +265,17 @@ def a_hand_made_credential_still_works(s):
 
 def hosts_change_over_by_themselves():
     with Site() as s:
-        with as_older():
-            s.hosts["m1"].configure("init")
-            (s.root / "m1/config/secure/hosts.jsonl").unlink(missing_ok=True)
-            s.master("m1", is_old=True)
-            for role, host in ("master", "m2"), ("agent", "a1"), ("agent", "a2"):
-                s.join(role, host)
+        s.hosts["m1"].configure("init")
+        (s.root / "m1/config/secure/hosts.jsonl").unlink(missing_ok=True)
+        s.master("m1", is_shared=True)
+        for role, host in ("master", "m2"), ("agent", "a1"), ("agent", "a2"):
+            s.join(role, host)
         shared = s.login("a1")
         s.master("m2")
         s.agent("a1")
-        s.agent("a2", is_old=True)
+        s.agent("a2", is_shared=True)
         tasks = s.deploy({"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 16}, "a1")
-        s.master("m1", is_old=True)
+        s.master("m1", is_shared=True)
         wait(lambda: "older than 0.4.0" in str(s.get("/muster/status", "advice")), "the status names the older master", every=0.3)
         check(s.login("a1") == shared, "no host changes over beside an older master")
 
@@ -331,14 +297,9 @@ def hosts_change_over_by_themselves():
         logs(s.processes["a1agent"], "credential is revoked")
         s.join("agent", "a1")
         s.wait_for(a1="own", a2="own")
-
-        UPGRADE_NOTES.run("credential share", **s.shell())
-        s.wait_for(a1="shared", a2="shared")
-        s.processes["m2"].stop()
-        s.master("m1", is_old=True)
-        wait(lambda: s.node("a1") and s.node("a2") and s.tasks() == tasks, "an older master has both hosts, and the first task still runs", every=0.3)
+        wait(lambda: s.tasks() == tasks, "the first task still runs", every=0.3)
 
 
 if __name__ == "__main__":
     cluster.main(a_removed_host_stays_out, a_new_leader_gives_a_private_image_to_the_host_that_needs_it,
-                 a_new_cluster_takes_an_older_master, hosts_change_over_by_themselves)
+                 a_token_can_forbid_a_gateway, hosts_change_over_by_themselves)

@@ -1,13 +1,11 @@
 """Deploys and rollbacks keep the backups and domains that were added outside a Compose file.
 
-Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY. The deployer may claim only file.test and both.test."""
+Run under with-dockerd. The deployer may claim only file.test and both.test."""
 import json
 
 import cluster
 import data_guards
 import people_kit
-import upgrade_kit
-import versions
 from access import files, signed_in
 from cluster import Cluster, check, wait
 from differential_kit import HOST, call
@@ -37,15 +35,16 @@ class Shop(data_guards.Project):
     def tasks(self):
         return {name: tasks for name, (_, tasks) in self.state().items()}
 
-    def begin(self, program=cluster.MUSTER):
+    def begin(self):
         self.define("file.test")
-        self.do(APPLY, program=program)
+        self.do(APPLY)
         self.add("hand.test")
         self.do("app set @/volumes backup.to=offsite", who="admin")
 
 
-def restart_master(program):
-    upgrade_kit.run(C.processes[0], program)
+def restart_master():
+    C.processes[0].stop()
+    C.processes[0].start()
     C.wait_ready()
     people_kit.wait_loaded(C.api)
     wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
@@ -55,14 +54,14 @@ def each_setting_has_one_owner():
     with Shop("owners", "deployer") as p:
         p.begin()
         before = p.state()
-        restart_master(cluster.MUSTER)
+        restart_master()
         check(p.manual() == ["backup", "domain hand.test"], "a new leader's diff lists the settings, and sees no difference")
         check("domain hand.test (added outside the file)" in p.do(APPLY), "a deploy names them")
         check(p.state() == before, "and changes nothing")
         check(not any("edited" in app for app in C.get(f"/muster/projects/{p.name}")["apps"]), "the project announces no reset")
 
         p.define()
-        p.do(APPLY, program=cluster.MUSTER if cluster.IS_SHORT else versions.OLD)
+        p.do(APPLY)
         p.has("hand", "the client removes only the file's domain")
         for target in ("@/web", "@"):
             p.do(f"app rollback {target} 1")
@@ -116,23 +115,6 @@ def a_deployer_needs_and_gains_no_permission():
         check(not works and "may not claim" in said, "or move the domain", said)
 
 
-def settings_from_before_the_upgrade_stay():
-    for name, first in (("deploy", APPLY), ("app", "app rollback @/web 1"), ("project", "app rollback @ 1")):
-        C.wait_quiet()
-        restart_master(versions.OLD)
-        with Shop(name, "deployer") as p:
-            p.begin(versions.OLD)
-            tasks = p.tasks()
-            restart_master(cluster.MUSTER)
-            check(p.manual() == ["backup", "domain hand.test"], "the last applied version tells the owners")
-            p.do(first)
-            p.up()
-            p.define()
-            p.up()
-            p.has("hand", f"the settings survive `{first}` and further deploys")
-            check(p.tasks() == tasks, "nothing restarts")
-
-
 if __name__ == "__main__":
     check(cluster.DOCKER_SOCKET, "the test runs under with-dockerd")
     cluster.use_cheaper_programs()
@@ -146,8 +128,7 @@ if __name__ == "__main__":
             data_guards.TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"),
                                       deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop", hosts="file.test,both.test"))
             try:
-                cluster.main(each_setting_has_one_owner, *cluster.if_long(a_failed_release_returns_the_settings, a_deployer_needs_and_gains_no_permission,
-                                                                          settings_from_before_the_upgrade_stay))
+                cluster.main(each_setting_has_one_owner, *cluster.if_long(a_failed_release_returns_the_settings, a_deployer_needs_and_gains_no_permission))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

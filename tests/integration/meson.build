@@ -4,8 +4,8 @@
 #     args     the script's arguments
 #     servers  the number of ZooKeeper servers. Only tests that disturb ZooKeeper get three, which take four times the processor time of one
 #     release  a commit. The script finds its `muster` in MUSTER_TEST_OLD_BINARY
-#     long_release  the same, for a script whose short form does not use that version. Only the long form builds it
 #     env      more variables
+previous_release = 'a5d1cdc6'
 native_drill = '--project=wordpress --project=django release backup restore:all switch:db move:db release backup switch:web restore:all'.split()
 scripts = [
     ['access', 300, 'root docker'],
@@ -36,18 +36,16 @@ scripts = [
     ['compose_bad_versions', 1200, 'root docker'],
     ['compose_cron', 600, 'root docker'],
     ['compose_data', 900, 'root docker'],
-    ['compose_data_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_engine', 600, 'root docker zookeeper'],
     ['cloned_hosts', 300, 'root'],
-    ['compose_ownership', 1500, 'root docker long', {'release': 'afe6d770'}],
+    ['compose_ownership', 1500, 'root docker long', {'release': previous_release}],
     ['compose_stored', 600, 'root docker'],
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['native_deploys', 300, 'root docker'],
-    ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
-    ['compose_identity', 1200, 'root docker long', {'release': 'afe6d770'}],
+    ['compose_identity', 1200, 'root docker long', {'release': previous_release}],
     ['compose_idle', 600, 'root docker'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
     ['image_table', 1800, 'root docker'],
@@ -55,13 +53,10 @@ scripts = [
     ['compose_baseline_native', 600, 'root docker long', {'script': 'compose_baseline', 'args': ['--native']}],
     ['compose_ready', 300, 'root docker'],
     ['web_ports', 300, 'root docker'],
-    ['compose_ready_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
     ['compose_transcript', 600, 'root docker'],
-    ['compose_upgrade', 1200, 'root docker', {'args': ['projects_pass_an_upgrade'], 'release': '218d0b51'}],
-    ['compose_upgrade_0_4', 1200, 'root docker long', {'script': 'compose_upgrade', 'args': ['projects_pass_an_upgrade'], 'release': 'afe6d770'}],
-    ['compose_upgrade_0_3', 1200, 'root docker long', {'script': 'compose_upgrade', 'args': ['projects_of_0_3_get_their_corrections'], 'release': '4e893318'}],
+    ['compose_upgrade', 1200, 'root docker', {'release': previous_release}],
     ['compose_verbs', 900, 'root docker compose_peer'],
     ['compose_volumes', 300, 'root'],
     ['confinement', 300, 'root'],
@@ -71,14 +66,13 @@ scripts = [
     ['silent_hosts', 300, 'root'],
     ['definitions', 600, 'root docker'],
     ['deletions', 300, ''],
-    ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
     ['workflow_story', 600, 'root docker'],
     ['teams', 200, 'root'],
-    ['data_guards', 900, 'root docker', {'long_release': 'afe6d770'}],
-    ['manual_settings', 900, 'root docker', {'long_release': 'afe6d770'}],
+    ['data_guards', 900, 'root docker'],
+    ['manual_settings', 900, 'root docker'],
     ['deployers', 600, 'root docker'],
     ['deploying_exports', 300, 'root docker docker_28', {'script': 'deploying_machines', 'args': ['a_push_and_an_archive_give_the_same_image']}],
-    ['deploying_machines', 900, 'root docker', {'long_release': 'afe6d770'}],
+    ['deploying_machines', 900, 'root docker'],
     ['deploy_guides', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
     ['differential_native', 900, 'root docker compose_peer', {'script': 'differential', 'args': ['--native']}],
@@ -122,7 +116,6 @@ scripts = [
     ['ha_log_disk', 600, 'root zookeeper'],
     ['ha_log_network', 600, 'root zookeeper', {'servers': '3'}],
     ['ha_log_size', 600, 'root zookeeper'],
-    ['ha_log_versions', 1200, 'root zookeeper long', {'release': '9420823'}],
     ['ha_log_waits', 600, 'root zookeeper'],
     ['ha_muster_api', 600, 'root zookeeper'],
     ['ha_network', 600, 'root zookeeper', {'servers': '3'}],
@@ -140,7 +133,6 @@ scripts = [
     ['ha_v0_drivers', 600, 'root zookeeper'],
     ['header_limit', 300, 'root'],
     ['host_credentials', 600, 'root zookeeper'],
-    ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
     ['host_runtimes', 300, 'root'],
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
@@ -154,7 +146,6 @@ scripts = [
     ['kept_volumes', 300, 'root'],
     # Meson's default would fill every allocation, which makes this test several times slower.
     ['large_bodies', 900, 'root', {'env': ['MALLOC_PERTURB_=0']}],
-    ['last_release', 1200, 'root zookeeper long', {'release': 'ddc266ff'}],
     ['lent_volumes', 300, 'root'],
     ['loading', 300, 'root docker docker_28'],
     ['log_tool', 120, ''],
@@ -167,8 +158,8 @@ scripts = [
     ['migration', 600, 'root docker zookeeper'],
     ['migration_faults', 300, 'root'],
     ['mistakes', 300, 'root'],
+    ['mixed_team', 1200, 'root zookeeper', {'release': previous_release}],
     ['mounts', 300, 'root docker'],
-    ['mounts_older', 1200, 'root docker long', {'script': 'mounts', 'release': 'ddc266ff'}],
     ['moved_tags', 300, 'root docker docker_28'],
     ['musl_client', 1800, 'root long', {'script': '../platforms/musl_client', 'downloads': true}],
     ['muster_api', 600, 'root docker'],
@@ -207,11 +198,7 @@ scripts = [
     ['reboots', 600, 'root zookeeper'],
     ['role_checks', 600, 'root zookeeper'],
     ['refusals', 600, 'root docker'],
-    ['release_0_2', 1200, 'root zookeeper long', {'release': '22b7807b'}],
-    ['release_0_3', 1200, 'root zookeeper long', {'script': 'mixed_team', 'release': '4e893318'}],
-    ['release_0_4', 1200, 'root zookeeper long', {'script': 'mixed_team', 'release': 'afe6d770'}],
     ['release_0_4_data', 300, 'root docker', {'script': '../stored/projects'}],
-    ['release_0_5', 1200, 'root zookeeper', {'script': 'mixed_team', 'release': '218d0b51'}],
     ['release_0_5_data', 300, 'root docker', {'script': '../stored/releases'}],
     ['release_story', 600, 'root docker zookeeper'],
     ['releases', 300, ''],
@@ -240,7 +227,7 @@ scripts = [
     ['small_core', 600, 'root'],
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
-    ['staged_files', 600, 'root docker', {'long_release': 'afe6d770'}],
+    ['staged_files', 600, 'root docker'],
     ['stock_confinement', 3600, 'root package long kernel', {'script': '../kernel/stock_confinement'}],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
     ['story', 600, 'root docker docker_28'],
@@ -263,7 +250,6 @@ scripts = [
     ['v0_executors_go', 900, 'root'],
     ['v0_executors_secure', 300, 'root'],
     ['v0_framework_messages', 300, 'root'],
-    ['versions', 1200, 'root long', {'release': '9420823'}],
     ['views', 300, 'root'],
     ['visibility', 300, 'root docker'],
     ['volume_copies', 300, 'root debian_13'],
@@ -275,7 +261,7 @@ scripts = [
     ['gateway_visitors', 300, 'root debian_13'],
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
-    ['whole_releases', 900, 'root docker', {'long_release': 'afe6d770'}],
+    ['whole_releases', 900, 'root docker'],
     ['without_apt', 3600, 'root docker long', {'script': '../platforms/without_apt', 'downloads': true}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
@@ -363,9 +349,6 @@ foreach row : scripts
         # Meson names this build's libraries in LD_LIBRARY_PATH, and the older programs would load them instead of their own.
         command = ['sh', '-c', 'unset LD_LIBRARY_PATH && MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && shift 2 && exec "$@"',
             files('released'), meson.project_build_root(), options['release'], command]
-    elif 'long_release' in options
-        command = ['sh', '-c', 'unset LD_LIBRARY_PATH; old=/not-built; [ -n "$TEST_SHORT" ] || old=$("$0" "$1" "$2") || exit; shift 2; MUSTER_TEST_OLD_BINARY=$old exec "$@"',
-            files('released'), meson.project_build_root(), options['long_release'], command]
     endif
     if 'zookeeper' in suites
         command = ['root' in suites ? [] : '--anywhere', options.get('servers', '1'), command]

@@ -1,24 +1,26 @@
-"""Masters, agents, commands and plugins of a version from 0.3.0 on beside the current ones. Either version may lead.
+"""Masters, agents, commands and plugins of the previous release beside the current ones. Either version may lead.
 
 Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import json
 import os
-import re
+import pathlib
+import shutil
 import subprocess
 import unittest.mock
 
 import cluster
-import versions
 from access import basic
 from alert_kit import Webhook
-from cluster import check, wait
+from cluster import Cluster, check, wait
 from ha_cluster import NATIVE
 from ha_images import Image
+from job_kit import HeldJob
 from people_kit import CLOSED, token, wait_loaded
-from upgrade_kit import DATABASE, SLEEP, OldCluster, run
+from services_kit import WEB, ThreeHosts, no_request_fails
+from store_kit import SKELETON, loaded_note, note, wait_stored
+from upgrade_kit import DATABASE, OLD, POD, SLEEP, OldCluster, Upgrading, run, works
+from v0_scheduler import Driver
 
-OLD_VERSION = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([versions.OLD, "--version"], text=True))[0]
-OLD_ABI = {"0.3.0": "0.10", "0.4.0": "0.11", "0.5.0": "0.12"}[OLD_VERSION]
 SAVED = {**DATABASE, "instances": 1, "constraints": [["rack", "IS", "r1"]], "backup": {"to": "offsite", "method": "stop"}}
 
 
@@ -53,27 +55,12 @@ class Team(OldCluster):
         return self.muster(binary, "apply", "-f", "-", code=code, stdin=json.dumps({"id": "/shop", "apps": [app], "jobs": [job]}))
 
 
-def features_of_0_4_wait_for_all_masters(c, binary, turn):
-    check("quickFailover" not in c.release(binary, f"{turn}"), "this default waits for all masters")
-    check("neverTwice" in c.release(binary, "once", code=1, release={}, neverTwice=True), "a member that the old master would drop is refused")
-    check("autoscale" in c.release(binary, "scaled", code=1, release={}, autoscale={"max": 2, "cpuPercent": 50}), "so is the field of a plugin")
-    said = c.muster(binary, "app", "rollback", "shop/web")
-    check(binary == versions.OLD or "everything is rolled back" in said, "the new command says that an old leader keeps nothing", said)
-
-
-def features_of_0_4_work(c, binary, turn):
+def releases_and_rollbacks_work(c, binary, hook, turn):
     c.release(binary, f"{turn}", autoscale={"max": 2, "cpuPercent": 50})
     app = c.get("/v2/apps/shop/web?embed=app.muster")["app"]
     check(app["quickFailover"] and app["autoscale"]["max"] == 2, "the app has the default and the field of a plugin", app)
     wait(lambda: f"token:turn{turn - 1}-" in str(c.ask("GET", "/muster/projects/shop?releases=true")[2]), "the project has the release", every=0.3)
     c.muster(binary, "app", "rollback", "shop/web")
-
-
-def releases_and_rollbacks_work(c, binary, hook, turn):
-    if OLD_VERSION == "0.3.0":
-        features_of_0_4_wait_for_all_masters(c, binary, turn)
-    else:
-        features_of_0_4_work(c, binary, turn)
     check("It is rolled back" in c.release(binary, "bad", code=1, cmd="exit 1"), "a bad release ends by itself")
     check("version=first." in c.muster(binary, "job", "start", "shop.bill"), "the job has the version that serves")
     author = f"token:turn{turn - 1}-"
@@ -105,15 +92,15 @@ def a_team_works_under_leaders_of_both_versions():
         c.secret = token(c.leader().api, "turn0", "admin")
         c.accepted("PUT", "/muster/alerts/receivers/team", hook.settings)
         (c.dir / "target").mkdir()
-        c.muster(versions.OLD, "backup", "target", "add", "offsite", str(c.dir / "target"))
+        c.muster(OLD, "backup", "target", "add", "offsite", str(c.dir / "target"))
         c.accepted("POST", "/v2/apps", SAVED)
-        c.release(versions.OLD, "first")
+        c.release(OLD, "first")
         wait(lambda: c.volumes("db") == ["start\n"], "the database has data")
-        a_backup_comes_back(c, versions.OLD, 0)
+        a_backup_comes_back(c, OLD, 0)
         image = Image("pushed", b"0").push(c.ask)
         run(new, cluster.MUSTER)
         run(c.agents[0], cluster.MUSTER)
-        for turn, (master, binary) in enumerate(((new, versions.OLD), (old, cluster.MUSTER)), 1):
+        for turn, (master, binary) in enumerate(((new, OLD), (old, cluster.MUSTER)), 1):
             tasks = [c.wait_running(app, 1)[0]["id"] for app in ("db", "shop/web")]
             if master is old:
                 run(c.agents[1], cluster.MUSTER)
@@ -127,8 +114,121 @@ def a_team_works_under_leaders_of_both_versions():
             c.secret = token(master.api, f"turn{turn}", "admin")
 
 
+class OldHosts(Upgrading, ThreeHosts):
+    def upgrade(self, node):
+        run(node, cluster.MUSTER)
+        self.wait_ready()
+        self.wait_hosts()
+
+
+def three_hosts_are_upgraded_with_no_failed_request_and_no_restarted_task():
+    def tasks():
+        return {t["id"] for t in c.wait_running("shop/web", 3)}
+
+    with OldHosts() as c:
+        c.accepted("POST", "/v2/apps", {**WEB, "constraints": [["hostname", "GROUP_BY"]], "release": {"canary": 1, "watchSeconds": 0}})
+        c.wait_quiet()
+        c.wait_hosts()
+        new, old = c.masters
+        with no_request_fails(c) as flows:
+            def upgrade(*nodes):
+                before = tasks()
+                for node in nodes:
+                    c.upgrade(node)
+                    flows()
+                    check(tasks() == before, f"the upgrade of {node.name} restarts no task", before, tasks())
+
+            upgrade(new, c.agents[0], c.agents[2])  # the first agent has the inner client, and both are gateways
+            for master in cluster.if_long(old, new):
+                c.elect(master)
+                c.wait_hosts()
+                c.restart("/shop/web")
+                wait(lambda: tasks() <= flows(), f"the instances that {master.name} has started get requests")
+            upgrade(old, c.agents[1])
+
+
+def the_store_of_plugins_outlasts(c, new, turn):
+    """The old master leads in turn 2, and keeps a replica of the data of a plugin that it lacks."""
+    check(loaded_note(new.port) == ("" if turn == 1 else "kept"), "the skeleton has its note")
+    if turn == 1:
+        check(note(new.port, b"kept")[0] == 200, "the note is stored")
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "remembered", "instances": 0})
+        wait_stored(c.dir / "master1", "/remembered has succeeded")
+    else:
+        check(c.get("/muster/history?app=remembered")["deployments"], "the history has outlasted two failovers")
+        check(not [problem for problem in c.get("/muster/status")["problems"] if "plugin" in problem], "the store is no problem")
+
+
+def jobs_pods_secrets_and_volumes_outlast_leaders_of_both_versions():
+    def pod_processes():
+        return set(cluster.processes_with("MARATHON_CONTAINER_ID=one")) & set(c.processes())
+
+    c = OldCluster(masters=3, registry=("replicated_log", 2))
+    key = c.dir / "secrets.key"
+    key.write_text("5a" * 32 + "\n")
+    key.chmod(0o600)
+    for master in c.masters:
+        master.args.append(f"--secrets_key={key}")
+    with c:
+        got = c.dir / "got"
+        job = HeldJob(c, "nightly")
+        job.store()
+        c.accepted("PUT", "/muster/secrets/password", b"value-0")
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "user", "cmd": f'echo "$PASSWORD" >> {got}; {SLEEP}',
+                                        "secrets": {"p": {"source": "password"}}, "env": {"PASSWORD": {"secret": "p"}}})
+        c.accepted("POST", "/v2/apps", DATABASE)
+        c.accepted("POST", "/v2/pods", POD)
+        wait(lambda: c.volumes("db") == ["start\n"] * 2, "the databases have data")
+        pod = wait(pod_processes, "the pod runs")
+        held = job.start()
+        new, old = c.masters[:2]
+        new.args.append(SKELETON)
+        run(new, cluster.MUSTER)
+        run(c.agents[0], cluster.MUSTER)
+        for turn, master in enumerate((new, old, new), 1):
+            c.elect(master)
+            if master is new:
+                the_store_of_plugins_outlasts(c, new, turn)
+            job.wait_status(held, "ACTIVE")
+            job.let_end()
+            job.wait_status(held, "SUCCESS")
+            check(job.count("start") == turn, "the run of the last leader was not repeated", job.count("start"))
+            job.gate.unlink()
+            held = job.start()
+            c.accepted("PUT", "/muster/secrets/password", f"value-{turn}".encode())
+            wait(lambda: got.read_text().split() == [f"value-{n}" for n in range(turn + 1)], "the app gets each value of its secret once")
+            works(c, turn)
+        check(pod_processes() == pod, "the pod has kept its process", pod, pod_processes())
+
+
 def the_compiled_plugins_of_the_release_work():
-    versions.plugins_that_were_compiled_for_the_old_version_work(OLD_ABI, OLD_VERSION)
+    def listed(binary, *flags):
+        return subprocess.check_output([binary, *flags, "--list_plugins"], text=True).splitlines()
+
+    c = Cluster(docker="", two_processes=True)
+    # As after an upgrade: the plugins stay, and libmuster.so is the current version. The plugins look for that library beside their directory.
+    # A locked plugin fits only its own build.
+    had = listed(OLD)
+    locked = {line.split()[0] for line in had if ", locked)" in line}
+    (c.dir / "plugins").mkdir()
+    for old in (pathlib.Path(OLD).parent / "plugins").glob("*.so"):
+        shutil.copy(pathlib.Path(cluster.MUSTER).parent / "plugins" / old.name if old.stem in locked else old, c.dir / "plugins")
+    (c.dir / "lib").symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "lib")
+    plugins = f"--plugin_dir={c.dir}/plugins"
+    for process in c.processes:
+        process.args.append(plugins)
+    with c:
+        c.accepted("POST", "/v2/apps", {**NATIVE, "id": "plain"})
+        for instances in 2, 1:
+            c.accepted("PUT", "/v2/apps/plain", {"instances": instances})
+            c.wait_running("plain", instances)
+        with Driver(c.port) as d:
+            check(d.register() is None, "a scheduler with libmesos registers", d.error)
+            d.until(lambda: d.offers, "an offer")
+        released = {line.split(")")[0] for line in had if line.split()[:1] == ["containerizer_mesos"]}
+        loaded = {line.split(")")[0] for line in listed(cluster.MUSTER, plugins)}
+        check(released and released <= loaded, "--list_plugins shows the plugin of the old version", released, loaded)
 
 
-cluster.main(a_team_works_under_leaders_of_both_versions, the_compiled_plugins_of_the_release_work)
+cluster.main(a_team_works_under_leaders_of_both_versions, three_hosts_are_upgraded_with_no_failed_request_and_no_restarted_task, the_compiled_plugins_of_the_release_work,
+             *cluster.if_long(jobs_pods_secrets_and_volumes_outlast_leaders_of_both_versions))

@@ -1,24 +1,18 @@
-"""Volumes whose host path leads into another volume, in every containerizer, and the data that an agent of ddc266ff has left in sandboxes.
-
-Run under with-dockerd. With the `muster` of ddc266ff in MUSTER_TEST_OLD_BINARY, only the test of that version runs."""
+"""Volumes whose host path leads into another volume, in every containerizer. Run under with-dockerd."""
 import json
 import os
 import pathlib
-import re
 import shutil
 import tempfile
-from unittest import mock
 
 import cluster
 import volumes as framework
-from cluster import Cluster, check, files_below, paths, request, wait
-from howto import Page
+from cluster import Cluster, check, files_below, paths, wait
 from native_images import save_image
 from v1_scheduler import scalar, task
 
 DATA = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
 DOCKER = {"type": "DOCKER", "docker": {"image": "busybox"}}
-WARNING = re.compile(r"wrote to its sandbox instead of its volume.*directory=(\S+) volume=(\S+)")
 
 
 def mount(inside, outside, mode="RW"):
@@ -100,57 +94,6 @@ def the_tasks_of_a_group_get_the_persistent_volume_of_their_executor():
         check(files_below(c.dir, "table") == [c.dir / "agent/volumes/roles/db/data-1/table"], "the data is in the volume", files_below(c.dir, "table"))
 
 
-def data_that_an_older_agent_left_in_sandboxes_is_kept_and_named():
-    c = Cluster(two_processes=True)
-    agent = c.processes[1]
-
-    def start_agent(binary, *flags):
-        agent.stop()
-        agent.args += flags
-        with mock.patch.object(cluster, "MUSTER", binary):
-            agent.start()
-        c.wait_ready()
-
-    def removals(outcome):
-        return request(c.agent_port, "GET", "/metrics/snapshot")[2][f"gc/path_removals_{outcome}"]
-
-    def named():
-        return dict(WARNING.findall(agent.log.read_text()))
-
-    with c:
-        start_agent(os.environ["MUSTER_TEST_OLD_BINARY"])
-        create(c, "other", "mkdir data; echo >data/scratch; echo up", {"type": "MESOS"})
-        create(c, "db", "echo row >>/db/table; wc -l </db/table", DOCKER, DATA, mount("/db", "data"))
-        wait_output(c, "db", "1")
-        wait_output(c, "other", "up")
-        restart(c, "db")
-        c.accepted("DELETE", "/v2/apps/other")
-        wait(lambda: len(files_below(c.dir / "agent/slaves", "table")) == 2 and removals("pending") == 2, "one task has ended, and one runs with its own copy")
-        copies = {str(p.parent) for p in files_below(c.dir / "agent/slaves", "table")}
-
-        # With this headroom the disk counts as full, so every sandbox is due at once.
-        start_agent(cluster.MUSTER, "--gc_disk_headroom=1")
-        check(set(named()) == copies, "the upgraded agent names both copies", named())
-        restart(c, "db")
-        wait(lambda: removals("failed") == 2 and not files_below(c.dir, "scratch"), "the clean-up has come to all three sandboxes")
-        check(all(os.path.exists(f"{copy}/table") for copy in copies), "both copies are kept")
-
-        c.wait_quiet()
-        directory, volume = min(named().items())
-        pathlib.Path(directory, "table").write_text("row\n" * 10)
-        Page("upgrade.md").run("cp -a", MUSTER_URL=f"127.0.0.1:{c.api}", DIRECTORY=directory, VOLUME=volume)
-        wait_output(c, "db", "11")
-
-        shutil.rmtree(directory)
-        c.accepted("DELETE", "/v2/apps/db")
-        c.wait_gone("db")
-        start_agent(cluster.MUSTER)
-        wait(lambda: not os.path.exists(os.path.dirname(directory)) and removals("failed") == 1, "the sandbox without a copy goes")
-        check(os.path.exists(f"{max(copies)}/table"), "the other copy outlives its app")
-
-
 if __name__ == "__main__":
-    if "MUSTER_TEST_OLD_BINARY" in os.environ:
-        cluster.main(data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
     cluster.main(data_outlives_the_task_in_every_kind_of_container, an_external_containerizer_gets_resolved_paths,
                  the_tasks_of_a_group_get_the_persistent_volume_of_their_executor)

@@ -49,13 +49,13 @@ def make_package(folder, version, files):
 
 
 def install_release(folder):
-    """The scripts and conffiles of 0.2.0, without its programs. Its comments differ from today's, which made dpkg ask."""
+    """The scripts of the previous release, without its programs. Its files of flags differ from today's."""
     def released(name):
-        return run("git", "-c", "safe.directory=*", "-C", str(SOURCE), "show", f"22b7807b:scripts/debian/{name}")
+        return run("git", "-c", "safe.directory=*", "-C", str(SOURCE), "show", f"a5d1cdc6:scripts/debian/{name}")
     start_afresh()
-    dpkg("-i", make_package(folder, "0.2.0", {
-        **{str(f): released(f.name) + "# another comment\n" for f in FILES}, START: released("start"), "DEBIAN/conffiles": "".join(f"{f}\n" for f in FILES),
-        **{f"DEBIAN/{name}": released(name) for name in ("postinst", "prerm", "postrm")}}))
+    dpkg("-i", make_package(folder, "0.6.0", {
+        **{f"/usr/share/muster/{f.name}": released(f.name) + "# another comment\n" for f in FILES}, START: released("start"),
+        **{f"DEBIAN/{name}": released(name) for name in ("preinst", "postinst", "prerm", "postrm")}}))
     with FILES[1].open("a") as edited:
         edited.write("ssl_cert_file=/host.pem\n")
     FILES[1].chmod(0o640)
@@ -74,19 +74,19 @@ def no_upgrade_asks_about_the_flags_or_replaces_them():
     with tempfile.TemporaryDirectory() as folder:
         before = install_release(folder)
         scripts = {f"DEBIAN/{name}": (SOURCE / "scripts/debian" / name).read_text() for name in ("preinst", "postrm")}
-        dpkg("-i", make_package(folder, "9", {**scripts, "/usr/bin/dpkg": "This file belongs to another package."}), works=False)
+        dpkg("-i", make_package(folder, "0.6.9", {**scripts, "/usr/bin/dpkg": "This file belongs to another package."}), works=False)
         check(contents() == before and has_its_flags(), "an upgrade that fails leaves the old version as it was", contents())
 
         dpkg("--unpack", os.environ["MUSTER_TEST_PACKAGE"])
         check(has_its_flags(), "a service that starts in the middle of the upgrade has its flags")
         dpkg("--force-confnew", "--configure", "muster")
         check(contents() == before, "the upgrade keeps the files, even if it is told to take the new ones", contents())
-        check(".conf" not in run("dpkg-query", "--show", "--showformat=${Conffiles}", "muster"), "they are no conffiles any more")
 
         install_release(folder)
         dpkg("--unpack", os.environ["MUSTER_TEST_PACKAGE"])
-        FILES[1].write_text("port=5052\n")
-        dpkg("--force-confold", "-i", f"{folder}/0.2.0.deb")
+        with FILES[1].open("a") as edited:
+            edited.write("port=5052\n")
+        dpkg("--force-confold", "-i", f"{folder}/0.6.0.deb")
         check(has_its_flags() and "port=5052" in FILES[1].read_text(), "going back from the middle of the upgrade loses no line", contents())
 
         before = install_release(folder)

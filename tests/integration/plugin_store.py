@@ -1,4 +1,4 @@
-"""The store of plugins in a real master: restarts, backups, damage, and the ways back. release_0_2.py has several masters."""
+"""The store of plugins in a real master: restarts, backups, damage, and the ways back. mixed_team.py has several masters."""
 import struct
 import subprocess
 

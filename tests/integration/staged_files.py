@@ -1,13 +1,11 @@
-"""The files of a writable bind mount wait for their release. Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY."""
+"""The files of a writable bind mount wait for their release. Run under with-dockerd."""
 import contextlib
 import json
 import re
 import socket
 import threading
-from unittest import mock
 
 import cluster
-import versions
 from applying import Repository
 from cluster import Cluster, check, wait
 from volume_files import IDLE, directory, put, texts
@@ -132,21 +130,6 @@ def a_new_file_with_its_own_mount_is_uploaded_directly():
         shop.has_started("job1 web1 job2 web2")
 
 
-def an_older_leader_or_agent_gets_a_direct_upload():
-    with contextlib.ExitStack() as stack:
-        with mock.patch.object(cluster, "MUSTER", versions.OLD):
-            c = stack.enter_context(Cluster(two_processes=True))
-        shop = Shop(c)
-        shop.change(version="2")
-        shop.run(APPLY, 0)
-        c.processes[0].stop()
-        c.processes[0].start()
-        c.wait_ready()
-        shop.change(version="3")
-        shop.run(APPLY, 0, "the agent is older than 0.5.0")
-        shop.has_started("job1 web1 job2 web2 job3 web3")
-
-
 def a_directory_that_only_a_job_mounts_goes_back():
     with Cluster() as c:
         r = Repository(c, "shop")
@@ -187,5 +170,4 @@ def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
 if __name__ == "__main__":
     cluster.main(files_change_only_after_the_commit_and_need_no_client, a_deploy_lists_only_the_apps_and_volumes_of_its_project,
                  *cluster.if_long(a_stage_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
-                                  a_new_file_with_its_own_mount_is_uploaded_directly, a_directory_that_only_a_job_mounts_goes_back,
-                                  an_older_leader_or_agent_gets_a_direct_upload))
+                                  a_new_file_with_its_own_mount_is_uploaded_directly, a_directory_that_only_a_job_mounts_goes_back))

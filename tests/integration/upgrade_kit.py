@@ -1,11 +1,12 @@
-"""Clusters with several masters that are upgraded host by host. MUSTER_TEST_OLD_BINARY names the old executable."""
+"""Clusters with several masters that are upgraded host by host. MUSTER_TEST_OLD_BINARY names the executable of the previous release."""
+import os
 import subprocess
 
 import cluster
-import versions
 from cluster import check, wait
 from ha_cluster import NATIVE, HaCluster
 
+OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
 SLEEP = "exec sleep 1000"
 ON_EACH_AGENT = {"instances": 2, "constraints": [["rack", "UNIQUE"]]}
 DATABASE = {**NATIVE, **ON_EACH_AGENT, "id": "db", "cmd": "echo start >> data/log; " + SLEEP,
@@ -26,7 +27,7 @@ class Upgrading:
 
     def __enter__(self):
         for node in self.nodes:
-            node.start = lambda node=node: run(node, versions.OLD)
+            node.start = lambda node=node: run(node, OLD)
         return super().__enter__()
 
     def elect(self, master):

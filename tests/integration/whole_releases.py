@@ -5,7 +5,6 @@ import subprocess
 
 import cluster
 import people_kit
-import versions
 from applying import Repository, task_ids
 from cluster import Cluster, check, wait
 from differential_kit import Project, build, one_host
@@ -149,9 +148,9 @@ def write_project(p, number, web="exec sleep 1000", **more):
     p.write("compose.yaml", json.dumps({"services": services, "secrets": {"key": {"file": "key"}}, "volumes": {"data": {}, "more": {}}}))
 
 
-def compose(p, code, *words, client=None):
+def compose(p, code, *words):
     p.started.add(p.name)
-    done = subprocess.run([client or p.muster, "compose", *words], cwd=p.dir, env=Repository(p.c, "").env, capture_output=True, text=True, timeout=300)
+    done = subprocess.run([p.muster, "compose", *words], cwd=p.dir, env=Repository(p.c, "").env, capture_output=True, text=True, timeout=300)
     check(done.returncode == code, f"compose {words} exits with {code}", done.returncode, done.stdout, done.stderr)
 
 
@@ -191,23 +190,16 @@ def a_compose_project_goes_back_as_a_whole():
         compose(p, 0, "down", "--remove-project")
 
 
-def clients_and_leaders_without_release_records():
-    for leader, flags, client in (cluster.MUSTER, [], versions.OLD), (versions.OLD, [], None), (cluster.MUSTER, ["--no-projects"], None):
-        c = one_host()
-        c.processes[0].args += flags
-        c.processes[0].prefix = ["sh", "-c", 'shift; exec "$0" "$@"', leader]
-        with c, Project("shop", c) as p:
-            wait(lambda: c.get("/muster/network")["is_ready"], "the network is ready")
-            for number in 1, 2:
-                write_project(p, number)
-                compose(p, 0, "up", "-d", client=client)
-                c.wait_quiet()
-            has((served(c), runs(c)), ({"web": "2"}, ["code1 secret1", "code2 secret2"]), "the sequence deploys all parts")
-            if not flags:
-                has(story(c), ["1 apply succeeded", "2 apply succeeded"], "each deploy is one release")
-                compose(p, 0, "down", "--remove-project")
+def a_leader_without_release_records_gets_all_parts():
+    with one_host(flags=["--no-projects"]) as c, Project("shop", c) as p:
+        wait(lambda: c.get("/muster/network")["is_ready"], "the network is ready")
+        for number in 1, 2:
+            write_project(p, number)
+            compose(p, 0, "up", "-d")
+            c.wait_quiet()
+        has((served(c), runs(c)), ({"web": "2"}, ["code1 secret1", "code2 secret2"]), "the sequence deploys all parts")
 
 
 if __name__ == "__main__":
     cluster.main(one_request_releases_and_takes_back_all_parts, a_refused_release_changes_nothing,
-                 *cluster.if_long(scheduled_runs_wait_for_the_success_of_a_release, a_compose_project_goes_back_as_a_whole, clients_and_leaders_without_release_records))
+                 *cluster.if_long(scheduled_runs_wait_for_the_success_of_a_release, a_compose_project_goes_back_as_a_whole, a_leader_without_release_records_gets_all_parts))
