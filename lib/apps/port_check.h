@@ -7,7 +7,7 @@
  *
  * A listing makes no connection, and never ends. Its result's body names the ports on
  * which the container listens for its peers, such as "80 9001 53/udp". It fails if the
- * agent cannot see them. An agent before 0.6.0 connects to port 0, which fails too. */
+ * agent cannot see them. */
 #ifndef PLUG_PORT_CHECK_H
 #define PLUG_PORT_CHECK_H
 

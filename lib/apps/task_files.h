@@ -37,7 +37,7 @@ plug_file_owner_parse(const char *text, uint32_t *out_uid, uint32_t *out_gid)
     return true;
 }
 
-/* Whether there is a folder, a link, an owner or a blob, which 0.3.0 cannot run. */
+/* Whether there is a folder, a link, an owner or a blob. */
 static inline bool plug_files_have_layout(const struct mu_files *files)
 {
     bool have = false;

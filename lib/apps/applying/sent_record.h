@@ -2,7 +2,7 @@
  *
  * No service may see the record. So while the volume is DISK/volumes/roles/ROLE/ID, the
  * record lies aside, in DISK/volumes/sent/ROLE/ID. Everywhere else it lies in the top
- * directory of the data: in a backup, a move and a kept volume, and with version 0.3.0.
+ * directory of the data: in a backup, a move and a kept volume.
  * Of two records, the one in the volume is the newer one. Each step is one rename, and a
  * record that it cannot move stays valid in the volume. The functions block. Any thread.
  */

@@ -393,19 +393,3 @@ void mrt_clients_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_kv_bool(w, "directClients", true);
     }
 }
-
-/* ---- an older command ---- */
-
-void mrt_reach_inherit(struct mu_app *app, const struct mu_app *stored)
-{
-    if (!app->is_private) {
-        return;
-    }
-    app->direct_peers |= stored->direct_peers;
-    app->direct_clients |= stored->direct_clients;
-    /* With other segments, the file has other networks. */
-    if (app->shared_networks.count == 0 &&
-        mu_pairs_equal(&app->segments, &stored->segments)) {
-        mrt_shared_keep(app, stored);
-    }
-}

@@ -55,7 +55,4 @@ void mrt_clients_keep(struct mu_app *app, const struct mu_app *stored);
 void mrt_clients_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept);
 void mrt_clients_write(struct mu_jw *w, const struct mu_app *app);
 
-/* Give a Compose service from an older command the last three members of `stored`. */
-void mrt_reach_inherit(struct mu_app *app, const struct mu_app *stored);
-
 #endif

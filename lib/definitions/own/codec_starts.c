@@ -215,17 +215,3 @@ void mrt_starts_settle(struct mu_app *app)
     }
 }
 
-void mrt_starts_inherit(struct mu_app *app, const struct mu_app *stored)
-{
-    if (app->depends_on_count == 0) {
-        mrt_order_keep(app, stored);
-    }
-    if (app->when_unhealthy == MU_UNHEALTHY_AS_MARATHON) {
-        mrt_unhealthy_keep(app, stored);
-    }
-    /* Otherwise the Compose file has another `restart`. */
-    if (!app->has_max_restarts && app->may_end_at_start == stored->may_end_at_start) {
-        mrt_restarts_keep(app, stored);
-    }
-    app->reruns = app->reruns || stored->reruns;
-}

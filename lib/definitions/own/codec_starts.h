@@ -39,7 +39,5 @@ void mrt_rerun_write(struct mu_jw *w, const struct mu_app *app);
 
 /* Drop what a partial update has left without effect. */
 void mrt_starts_settle(struct mu_app *app);
-/* Give the app those of the four that it lacks, and that `stored` has. */
-void mrt_starts_inherit(struct mu_app *app, const struct mu_app *stored);
 
 #endif

@@ -5,8 +5,6 @@ marathon_sources = files(
     'apply/codec_retired.c',
     'apply/delays.c',
     'apply/manual_settings.c',
-    'apply/older_files.c',
-    'apply/older_owners.c',
     'apply/orphans.c',
     'apply/plan.c',
     'endpoints/app_view.c',

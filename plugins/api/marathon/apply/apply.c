@@ -16,7 +16,6 @@
 #include "kit/alloc.h"
 #include "kit/texts.h"
 #include "peers/defaults_header.h"
-#include "peers/older/masters.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/permission.h"
@@ -111,16 +110,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     const char **ids = plug_alloc_array(p->item_count + 1, sizeof(*ids));
     struct mu_pairs expected = {0};
     struct mu_strings declared = {0};
-    bool is_described = false;
     for (size_t i = 0; i < p->batch.app_count; i++) {
-        const struct mu_app *app = p->batch.apps[i].app;
-        mu_strings_add(&declared, app->id);
-        is_described |= app->compose != NULL && !app->compose->is_derived;
-    }
-    /* A description names the unselected services that share data. Without one, the
-     * client has checked them itself. */
-    for (size_t i = 0; !is_described && i < p->batch.kept.count; i++) {
-        mu_strings_add(&declared, p->batch.kept.v[i]);
+        mu_strings_add(&declared, p->batch.apps[i].app->id);
     }
     bool cancels = (p->allowed & PLUG_GUARD_DEPLOYMENTS) != 0;
     struct mu_command_request cmd = {
@@ -143,9 +134,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .keeps_guards = cancels && !p->forces && !is_trial,
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
-        .accepted_hazards = MU_HAZARD_SECOND_INSTANCE |
-                            (p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0) |
-                            (p->cannot_describe ? MU_HAZARD_SPLIT_DATA : 0),
+        .accepted_hazards = MU_HAZARD_SECOND_INSTANCE,
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
@@ -365,13 +354,6 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
     const char *wish =
         mu_http_header_get(req->headers, req->header_count, PLUG_DEFAULTS_HEADER);
     p->wants_defaults = wish != NULL && strcmp(wish, "true") == 0;
-    const char *client =
-        mu_http_header_get(req->headers, req->header_count, "User-Agent");
-    p->is_from_older_cli =
-        plug_same_text(client, "muster/0.3.0") || plug_same_text(client, "muster/0.4.0");
-    p->cannot_describe = p->is_from_older_cli || plug_same_text(client, "muster/0.5.0") ||
-                         plug_same_text(client, "muster/0.2.0") ||
-                         plug_has_older_master(c->rq.viewer.core, "0.6.0");
     return true;
 }
 

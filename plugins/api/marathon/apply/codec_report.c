@@ -304,9 +304,6 @@ void mrt_report_keep_hazards(struct mrt_plan *p,
     mu_jw_array_begin(&w);
     for (size_t i = 0; i < r->hazard_count; i++) {
         const struct mu_hazard *h = &r->hazards[i];
-        if (h->kind == MU_HAZARD_SPLIT_DATA && p->cannot_describe) {
-            continue;
-        }
         mu_jw_object_begin(&w);
         mu_jw_kv_string(&w, "kind", plug_hazard_of_kind(h->kind)->code);
         mu_jw_kv_string(&w, "app", h->app_id);

@@ -50,8 +50,7 @@ struct mu_app *mrt_retired_create(const struct mu_app *service, struct mrt_batch
     const struct mrt_app_source source = {.scheduler_role = service->role};
     struct mu_app *owner =
         mrt_definition_decode(&(struct mrt_at){&problems, ""}, body, &source, false);
-    /* Without the list, a CLI of 0.5.0 gives all old defaults to a service that returns.
-     */
+    /* The next deploy of a service that returns is judged by this list. */
     owner->has_kept_defaults = service->has_kept_defaults;
     mu_strings_copy(&owner->kept_defaults, &service->kept_defaults);
     if (problems.count > 0) {

@@ -5,8 +5,6 @@
 
 #include "apply/delays.h"
 #include "apply/manual_settings.h"
-#include "apply/older_files.h"
-#include "apply/older_owners.h"
 #include "apply/orphans.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
@@ -17,8 +15,6 @@
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_digests.h"
 #include "definitions/changes/codec_shown.h"
-#include "definitions/own/codec_reach.h"
-#include "definitions/own/codec_starts.h"
 #include "endpoints/lookup.h"
 #include "fields/instances.h"
 #include "interfaces/projects.h"
@@ -34,18 +30,10 @@ static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fa
     return &p->items[p->item_count++];
 }
 
-static void skip_row(void *arg, const void *row)
-{
-    (void)arg;
-    (void)row;
-}
-
 static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
 {
-    /* Only `muster scheduler` lacks this view. */
-    bool has_own_master =
-        v->core->query(v->core, MU_Q_RETENTION, "", skip_row, NULL) != MU_E_UNSUPPORTED;
-    bool has_defaults = p->wants_defaults && mrt_defaults_are_possible(v->core);
+    bool has_own_master = mrt_has_own_master(v->core);
+    bool has_defaults = p->wants_defaults && has_own_master;
     int rc = 0;
     for (size_t i = 0; i < p->batch.app_count && rc == 0; i++) {
         const struct mu_app *app = p->batch.apps[i].app;
@@ -53,20 +41,6 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         rc = mrt_find_app(v, app->id, &item->stored);
         if (rc == 0 && item->stored == NULL) {
             rc = mrt_find_pod(v, app->id, &item->stored);
-        }
-        /* The command of 0.3.0 cannot name what a later one makes of a Compose file. */
-        if (!p->wants_defaults && item->stored != NULL && app->pod == NULL &&
-            plug_is_in_private_project(app)) {
-            mrt_older_files_inherit(p->batch.apps[i].app, item->stored);
-            mrt_reach_inherit(p->batch.apps[i].app, item->stored);
-            mrt_starts_inherit(p->batch.apps[i].app, item->stored);
-            p->batch.apps[i].app->docker_stop |=
-                item->stored->docker_stop && app->container_type == MU_CONTAINER_DOCKER;
-        }
-        if (p->is_from_older_cli && item->stored != NULL && app->pod == NULL &&
-            app->anonymous_volumes.count == 0) {
-            mu_pairs_copy(&p->batch.apps[i].app->anonymous_volumes,
-                          &item->stored->anonymous_volumes);
         }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
                          p->batch.apps[i].app);
@@ -280,12 +254,8 @@ int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v)
     if (rc < 0) {
         return rc;
     }
-    rc = mrt_manual_keep(&p->batch, v, (p->allowed & PLUG_GUARD_MANUAL_SETTINGS) != 0,
-                         p->prunes, &p->dropped);
-    if (rc < 0) {
-        return rc;
-    }
-    return mrt_older_owners_complete(p, v);
+    return mrt_manual_keep(&p->batch, v, (p->allowed & PLUG_GUARD_MANUAL_SETTINGS) != 0,
+                           p->prunes, &p->dropped);
 }
 
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)

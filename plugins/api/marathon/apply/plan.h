@@ -45,12 +45,6 @@ struct mrt_plan {
     struct mrt_batch batch;
     bool is_dry, prunes, forces, warns_of_all, wants_defaults;
     uint32_t allowed; /* enum plug_guard; all of them with `forces` */
-    /* A CLI of 0.3.0 or 0.4.0 checks anonymous volumes itself, and does not say which of
-     * them are temporary. */
-    bool is_from_older_cli;
-    /* The CLI or a master is older than 0.6.0, so nobody can send `shared: false`. The
-     * CLI then checks for split data itself. */
-    bool cannot_describe;
     /* For POST /muster/releases. A rehearsal is a dry run that a running deployment can
      * refuse. `release` becomes the id of the deployment, unless it is empty. */
     bool rehearses;

@@ -94,7 +94,7 @@ void mrt_submit_new_app(struct mrt_call *c,
     if (!mrt_problems_any(&problems) &&
         mrt_query_flag(c->rq.http, "musterDefaults", false)) {
         mrt_defaults_add(mrt_request_defaults(b, app),
-                         mrt_defaults_are_possible(c->rq.viewer.core), NULL, app);
+                         mrt_has_own_master(c->rq.viewer.core), NULL, app);
     }
     mrt_body_free(b);
     if (mrt_problems_any(&problems)) {

@@ -1,19 +1,16 @@
 /* See defaults.h. */
 #include "requests/defaults.h"
 
-#include "peers/older/masters.h"
-
 static void ignore_row(void *arg, const void *row)
 {
     (void)arg;
     (void)row;
 }
 
-bool mrt_defaults_are_possible(const struct mu_core *core)
+bool mrt_has_own_master(const struct mu_core *core)
 {
-    /* Only `muster scheduler` lacks the first view. */
-    return core->query(core, MU_Q_RETENTION, "", ignore_row, NULL) != MU_E_UNSUPPORTED &&
-           !plug_has_older_master(core, "0.4.0");
+    /* Only `muster scheduler` lacks this view. */
+    return core->query(core, MU_Q_RETENTION, "", ignore_row, NULL) != MU_E_UNSUPPORTED;
 }
 
 void mrt_defaults_add(struct mrt_defaults wanted,

@@ -8,8 +8,8 @@
 
 #include "definitions/own/codec_failover.h"
 
-/* Does the app scheduler run in a master, and do all masters know the members? */
-bool mrt_defaults_are_possible(const struct mu_core *core);
+/* Does the app scheduler run in a master? Only then are the defaults possible. */
+bool mrt_has_own_master(const struct mu_core *core);
 /* If they are not possible, the app gets only those that `stored` has. It may be NULL. */
 void mrt_defaults_add(struct mrt_defaults wanted,
                       bool are_possible,
