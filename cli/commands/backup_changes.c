@@ -39,7 +39,7 @@ static void put_of_apps(json_t *inventory, const char *key, json_t *record)
     json_t *version = json_object_get(record, "version");
     const char *name = cli_text(record, "name");
     if (after_prefix(key, "apps/") != NULL) {
-        put_thing(inventory, json_object_get(record, "pod_id") != NULL ? "pod" : "app",
+        put_thing(inventory, json_object_get(record, "pod") != NULL ? "pod" : "app",
                   key + strlen("apps"), version);
     } else if (after_prefix(key, "secrets/") != NULL) {
         put_thing(inventory, "secret", name, version); /* the newest comes last */

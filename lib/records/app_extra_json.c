@@ -19,9 +19,7 @@
 
 /* ---- writing ---- */
 
-/* Write the environment as Marathon shows it: plain variables and secrets in one list. An
- * old master (see app_extra_json.h) sends this member to its clients unchanged, instead
- * of its own `env`. */
+/* Write the environment as Marathon shows it: plain variables and secrets in one list. */
 static void env_write(struct mu_jw *w, const struct mu_app *a)
 {
     if (a->secret_env.count == 0) {
@@ -217,9 +215,8 @@ static void read_secrets(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     mu_jv_foreach_member(key, env)
     {
         const char *name = mu_jv_text(mu_jv_get(key + 1, "secret"));
-        /* While an old master (see app_extra_json.h) was the leader, a client may have
-         * replaced the secret with a plain value. That master does not update `extra`, so
-         * the plain value is newer and takes precedence. */
+        /* The first release did not update `extra` when a client replaced a secret with a
+         * plain value. So the plain value takes precedence. */
         if (name != NULL && mu_map_get(&plain, key->u.text) == NULL) {
             mu_pairs_add(&a->secret_env, key->u.text, name);
         }

@@ -1,9 +1,7 @@
 /* The member `extra` of an app's record. Its value is a string that contains a JSON
  * object.
  *
- * An old master (built from commit 9420823) drops unknown members when it writes the
- * record again, but keeps `extra`. So newer properties of an app are stored in `extra`,
- * where they survive if an old master leads during an upgrade. */
+ * It holds the checks, secrets and limits in the form of Marathon's API. */
 #ifndef MU_RECORDS_APP_EXTRA_JSON_H
 #define MU_RECORDS_APP_EXTRA_JSON_H
 

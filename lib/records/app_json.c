@@ -278,31 +278,12 @@ static char *loopback_name(const struct mu_exposed *e)
                         texts_equal(e->protocol, "udp") ? "udp" : "tcp");
 }
 
-/* The stored options of an entry with a password begin with this. An older master reads
- * the first `allowFrom`, and so lets nobody in (services/traffic/basic_auth.h). */
+/* Releases up to 0.6.0 begin the options of an entry with a password with this. */
 #define CLOSED_OPTIONS "{\"allowFrom\":[\"100::\"],"
 
 static bool has_password(const char *options)
 {
     return strstr(options, "\"basicAuth\":") != NULL;
-}
-
-static void exposed_options_encode(struct mu_jw *w, const struct mu_app *a)
-{
-    struct mu_pairs stored = {0};
-    for (size_t i = 0; i < a->exposed_options.count; i++) {
-        const struct mu_pair *entry = &a->exposed_options.v[i];
-        mu_auto_free char *closed =
-            has_password(entry->value)
-                ? mu_xasprintf(CLOSED_OPTIONS "%s", entry->value + 1)
-                : NULL;
-        mu_pairs_add(&stored, entry->key, closed != NULL ? closed : entry->value);
-    }
-    if (stored.count > 0) {
-        mu_jw_key(w, "exposed_options");
-        mu_pairs_encode(w, &stored);
-    }
-    mu_pairs_release(&stored);
 }
 
 static void
@@ -320,28 +301,12 @@ exposed_options_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
     mu_pairs_release(&stored);
 }
 
-/* An older master would serve such an app to all clients, or let them forge their
- * addresses. So it finds only the inner ports in `exposed`, and `guarded` has it all. */
-static bool is_guarded(const struct mu_app *a)
-{
-    bool is = false;
-    for (size_t i = 0; !is && i < a->exposed_options.count; i++) {
-        const char *json = a->exposed_options.v[i].value;
-        is = strstr(json, "\"allowFrom\":") != NULL || has_password(json) ||
-             strstr(json, "\"proxyProtocol\":") != NULL;
-    }
-    return is;
-}
-
-/* The entries are not in `extra`, because an older master would show them to Marathon's
- * clients. version_check.c keeps such a master from getting them. */
-static void
-exposed_encode(struct mu_jw *w, const char *list, const struct mu_app *a, bool is_closed)
+static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
 {
     if (a->exposed_count == 0) {
         return;
     }
-    mu_jw_key(w, list);
+    mu_jw_key(w, "exposed");
     mu_jw_array_begin(w);
     for (size_t i = 0; i < a->exposed_count; i++) {
         const struct mu_exposed *e = &a->exposed[i];
@@ -349,18 +314,18 @@ exposed_encode(struct mu_jw *w, const char *list, const struct mu_app *a, bool i
         mu_jw_opt_text(w, "name", e->port_name);
         mu_jw_kv_int(w, "index", e->port_index);
         mu_jw_kv_int(w, "as", e->as);
-        /* An older master would open the port to everybody, and for TCP. */
+        /* The key of the public port tells its kind. */
         const char *key = texts_equal(e->protocol, "udp") ? "udp" : "public";
         mu_auto_free char *name = loopback_name(e);
         for (size_t k = 0; k < a->loopback_ports.count; k++) {
             key = texts_equal(a->loopback_ports.v[k], name) ? "loopback" : key;
         }
-        mu_jw_kv_int(w, key, is_closed ? 0 : e->public_port);
+        mu_jw_kv_int(w, key, e->public_port);
         if (!texts_equal(key, "public")) {
             mu_jw_kv_int(w, "public", 0);
         }
-        mu_jw_opt_text(w, "host", is_closed ? NULL : e->host);
-        mu_jw_opt_text(w, "path", is_closed ? NULL : e->path);
+        mu_jw_opt_text(w, "host", e->host);
+        mu_jw_opt_text(w, "path", e->path);
         mu_jw_opt_text(w, "proto", e->protocol);
         mu_jw_object_end(w);
     }
@@ -593,8 +558,7 @@ static void list_encode(struct mu_jw *w, const char *key, const struct mu_pairs 
     }
 }
 
-/* Older versions do not write `private`, so their network of that name stays an ordinary
- * one. */
+/* Without `private`, a network with the name of the private one is an ordinary one. */
 static void reach_encode(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_opt_true(w, "private", a->is_private);
@@ -628,23 +592,13 @@ static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     a->direct_clients = mu_jr_bool(r, o, "direct_clients");
 }
 
-/* An old master that does not support pods would mistake a pod for an app without a
- * command. An old master that does not support persistent or external volumes would run
- * an app without its data. Such masters skip a record that has no `id`. So a pod stores
- * its id as `pod_id`, and an app with such volumes stores its id as `tied_id`. For the
- * same reason, an app that borrows volumes or only holds them has `lending_id`. */
+/* Releases up to 0.6.0 store the ids of pods and of apps with volumes under other keys.
+ */
 static const char *const id_members[] = {"id", "pod_id", "tied_id", "lending_id"};
-
-static const char *id_member_of(const struct mu_app *a)
-{
-    bool has_volumes = a->disk_count > 0 || a->externals.count > 0;
-    bool lends = a->holds_only || a->borrows.count > 0;
-    return id_members[a->pod != NULL ? 1 : lends ? 3 : has_volumes ? 2 : 0];
-}
 
 void app_encode_members(struct mu_jw *w, const struct mu_app *a)
 {
-    mu_jw_kv_string(w, id_member_of(a), a->id);
+    mu_jw_kv_string(w, "id", a->id);
     mu_jw_opt_text(w, "cmd", a->cmd);
     /* An empty list of arguments is not the same as no list. */
     if (a->has_args) {
@@ -680,11 +634,8 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "pull_secrets", &a->pull_secrets);
     list_encode(w, "protocols", &a->endpoint_protocols);
     mu_jw_opt_text(w, "volume_order", a->volume_order);
-    exposed_encode(w, "exposed", a, is_guarded(a));
-    if (is_guarded(a)) {
-        exposed_encode(w, "guarded", a, false);
-    }
-    exposed_options_encode(w, a);
+    exposed_encode(w, a);
+    list_encode(w, "exposed_options", &a->exposed_options);
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);
@@ -706,8 +657,6 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
     list_encode(w, "image_warnings", &a->image_warnings);
-    /* Newer properties are stored in `extra`, because an old master that leads during an
-     * upgrade keeps `extra` but drops unknown members. See app_extra_json.h. */
     mu_auto_free char *extra = app_extra_encode(a);
     mu_jw_opt_text(w, "extra", extra);
 }

@@ -299,26 +299,15 @@ static uint32_t get_word(const json_t *o,
 
 /* ---- services ---- */
 
-/* An older host would serve such a door wrongly, or to all clients. */
-static bool must_hide(const struct svc_port *p, const struct svc_door *d)
-{
-    return p->sends_proxy || (p->is_http2 && d->kind != SVC_INNER) || d->strips_path ||
-           d->redirect_to != NULL || svc_door_is_guarded(d) ||
-           (d->kind == SVC_ROUTE && svc_has_guarded_route(p));
-}
-
-/* With a password, "allowed" closes the door on an older host. */
 static const char *allowed_key(const struct svc_door *d)
 {
     return d->credentials != NULL ? "allowed_with_credentials" : "allowed";
 }
 
-/* An older host skips the kind "site". */
-static void encode_door(struct mu_jw *w, const struct svc_door *d, bool is_hidden)
+static void encode_door(struct mu_jw *w, const struct svc_door *d)
 {
     mu_jw_object_begin(w);
-    mu_jw_kv_string(w, "kind", is_hidden ? "site" : door_kinds[d->kind]);
-    plug_kv_optional(w, "site", is_hidden ? door_kinds[d->kind] : NULL);
+    mu_jw_kv_string(w, "kind", door_kinds[d->kind]);
     put_number(w, "port", d->port);
     plug_kv_optional(w, "host", d->host);
     plug_kv_optional(w, "path", d->path);
@@ -329,46 +318,13 @@ static void encode_door(struct mu_jw *w, const struct svc_door *d, bool is_hidde
     plug_kv_optional(w, "redirect_to", d->redirect_to);
     put_number(w, "timeout", d->timeout_s);
     put_texts(w, allowed_key(d), &d->allowed);
-    if (d->credentials != NULL) {
-        mu_jw_kv_string(w, "credentials", d->credentials);
-        plug_kv_array(w, "allowed");
-        mu_jw_string(w, PLUG_AUTH_NO_CLIENT);
-        mu_jw_array_end(w);
-    }
+    plug_kv_optional(w, "credentials", d->credentials);
     mu_jw_object_end(w);
-}
-
-/* Without a route, an older host would give the requests to a shorter path or a wildcard.
- * So it finds the hidden routes at a last port, which has no instances. */
-static void encode_dead_end(struct mu_jw *w, const struct svc_service *s)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < s->port_count; i++) {
-        for (size_t k = 0; k < s->ports[i].door_count; k++) {
-            const struct svc_door *d = &s->ports[i].doors[k];
-            if (d->kind != SVC_ROUTE || !must_hide(&s->ports[i], d)) {
-                continue;
-            }
-            if (count++ == 0) {
-                mu_jw_object_begin(w);
-                mu_jw_kv_string(w, "id", "closed/");
-                put_flag(w, "dead_end", true);
-                put_flag(w, "http", true);
-                plug_kv_array(w, "doors");
-            }
-            const struct svc_door bare = {
-                .kind = SVC_ROUTE, .host = d->host, .path = d->path, .groups = d->groups};
-            encode_door(w, &bare, false);
-        }
-    }
-    if (count > 0) {
-        mu_jw_array_end(w);
-        mu_jw_object_end(w);
-    }
 }
 
 static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
 {
+    /* Releases up to 0.6.0 write the kind of a door with options as "site". */
     const char *key = get_member(o, "site") != NULL ? "site" : "kind";
     uint32_t kind = get_word(o, key, door_kinds, MU_COUNT_OF(door_kinds), 0, bad);
     if (kind == 0) {
@@ -422,16 +378,13 @@ static void decode_udp_ports(const json_t *o, struct svc_service *s, const char 
     }
 }
 
-/* An older host would give the traffic of a port with a role check to all instances. So
- * it finds the port under an id that no endpoint has. */
+/* A port with a role check has its id in "role_of". */
 static void encode_port_id(struct mu_jw *w, const struct svc_port *p)
 {
     if (p->role_path == NULL) {
         mu_jw_kv_string(w, "id", p->id);
         return;
     }
-    mu_auto_free char *closed = mu_xasprintf("closed/%s", p->id);
-    mu_jw_kv_string(w, "id", closed);
     mu_jw_kv_string(w, "role_of", p->id);
     mu_jw_kv_string(w, "role_path", p->role_path);
     mu_jw_kv_string(w, "role_port", p->role_port_id);
@@ -475,12 +428,11 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
         put_flag(&w, "proxy", p->sends_proxy);
         plug_kv_array(&w, "doors");
         for (size_t d = 0; d < capped(p->door_count); d++) {
-            encode_door(&w, &p->doors[d], must_hide(p, &p->doors[d]));
+            encode_door(&w, &p->doors[d]);
         }
         mu_jw_array_end(&w);
         mu_jw_object_end(&w);
     }
-    encode_dead_end(&w, s);
     mu_jw_array_end(&w);
     end_line(&w);
 }
@@ -505,6 +457,7 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);
+    /* Releases up to 0.6.0 may add a last port that no host serves. */
     if (s->port_count > 0 &&
         get_flag(json_array_get(ports, s->port_count - 1), "dead_end", bad)) {
         s->port_count--;
@@ -533,14 +486,11 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
 
 /* ---- instances ---- */
 
-/* An older host has no route to the private network, and would send such traffic to its
- * default gateway, in plain text. It skips the second name. */
 static const char *endpoints_key(const struct svc_instance *i)
 {
     return i->member == NULL ? "endpoints" : "private_endpoints";
 }
 
-/* While no instance is up, an older host leads all ports to one that runs. */
 static const char *running_key(const struct svc_instance *i)
 {
     return i->has_role_check ? "role_running" : "running";

@@ -128,7 +128,7 @@ static void sweep_nodes(struct svc_copy *c)
 {
     mu_map_foreach_safe (e, &c->old_nodes) {
         const struct svc_node *n = mu_map_get(&c->table.nodes, e->key);
-        /* An older leader knows no sites, and a new one must first load them. */
+        /* A new leader must first load the sites. */
         if (n == NULL ||
             (n->kind == SVC_SITE ? c->has_all_sites
                                  : c->awaited.count == 0 || is_outdated(c, n))) {

@@ -18,7 +18,7 @@
 #define SVC_PEER_PREFIX "peer:" /* before the agent's id, in the id of an SVC_PEER */
 #define SVC_SITE_PREFIX "site:" /* before the name, in the id of an SVC_SITE */
 #define SVC_RANGE_ID "range"
-/* Of the ids of UDP ports. So no TCP port has their endpoints, also on an older host. */
+/* Of the ids of UDP ports. So no TCP port has their endpoints. */
 #define SVC_UDP_PREFIX "udp/"
 
 enum {
@@ -32,7 +32,7 @@ enum svc_door_kind {
     SVC_INNER = 1, /* `port` at the service's address, on every host with names */
     SVC_PUBLIC,    /* `port` on the own addresses of the gateways */
     SVC_ROUTE,     /* HTTP requests to the gateways for `host` and `path` */
-    SVC_LOOPBACK   /* `port` on the gateways' loopback. An older host skips it */
+    SVC_LOOPBACK   /* `port` on the gateways' loopback */
 };
 struct svc_door {
     uint32_t kind;
@@ -104,7 +104,7 @@ struct svc_service {
     uint64_t version; /* of the instances that fit its definition; 0: not known */
     bool has_release; /* hosts report its requests each second */
     /* The kernel leads plain TCP to the instances: that of the tasks which may reach all
-     * ports, and that of the public ports. An older host uses its proxies. */
+     * ports, and that of the public ports. */
     bool direct_peers, direct_clients;
     bool prefers_own_host; /* a gateway gives direct clients to its own instances */
 };

@@ -14,10 +14,6 @@
 
 enum { PLUG_AUTH_USER_MAX = 64, PLUG_AUTH_SALT_LEN = 16, PLUG_AUTH_DIGEST_LEN = 64 };
 
-/* Older masters and gateways ignore a password. So they get this address as the only
- * allowed client, and keep the domain closed. It is in the discard prefix of RFC 6666. */
-#define PLUG_AUTH_NO_CLIENT "100::"
-
 /* The length of the valid user name that `text` begins with, or 0. */
 static inline size_t plug_auth_user_len(const char *text)
 {

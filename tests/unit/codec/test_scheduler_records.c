@@ -203,10 +203,7 @@ static void scheduler_records_read_back_the_same(void **state)
     expect_same(&delay, "delays/a/b");
 }
 
-/* An older master does not know volumes, and must not run the app without them. Such a
- * master skips a record that has no `id`, so the encoder writes no `id`. */
-static void
-the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it(void **state)
+static void the_record_of_an_app_keeps_its_volumes(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -226,13 +223,6 @@ the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it(void **stat
     external->provider = mu_xstrdup("dvdi");
     external->size_milli = 1000;
     mu_pairs_add(&external->options, "dvdi/driver", "rexray");
-    struct mu_buf out;
-    struct mu_jw w;
-    mu_buf_init(&out, MU_REGISTRY_VALUE_MAX);
-    mu_jw_init(&w, &out);
-    app_encode(&w, a);
-    assert_null(strstr(mu_buf_str(&out), "\"id\""));
-    mu_buf_release(&out);
     struct scheduler_record record = {.kind = SCHED_REC_APP, .app = a};
     expect_same(&record, "apps/a/b");
 }
@@ -303,7 +293,7 @@ static void only_a_record_that_says_so_is_in_the_private_network(void **state)
     mu_app_unref(a);
 }
 
-static void the_extra_member_has_the_form_of_marathons_api_for_older_masters(void **state)
+static void the_extra_member_has_the_form_of_marathons_api(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -343,45 +333,6 @@ static void the_extra_member_has_the_form_of_marathons_api_for_older_masters(voi
     mu_buf_release(&out);
 }
 
-static void an_older_master_finds_no_address_of_a_guarded_app(void **state)
-{
-    (void)state;
-    struct mu_app *a = mu_app_create();
-    mu_text_set(&a->id, "/a");
-    *mu_app_add_exposed(a) =
-        (struct mu_exposed){.as = 1, .public_port = 2, .host = mu_xstrdup("h")};
-    mu_pairs_add(&a->exposed_options, "0", "{\"allowFrom\":[\"::1\"]}");
-    MU_AUTO_BUF(out, MU_REGISTRY_VALUE_MAX);
-    struct mu_jw w;
-    mu_jw_init(&w, &out);
-    app_encode(&w, a);
-    assert_non_null(
-        strstr(mu_buf_str(&out), "\"exposed\":[{\"index\":0,\"as\":1,\"public\":0}]"));
-    mu_app_unref(a);
-}
-
-static void an_older_master_lets_nobody_into_a_domain_with_a_password(void **state)
-{
-    (void)state;
-    static const char options[] = "{\"allowFrom\":[\"::1\"],\"basicAuth\":{}}";
-    struct mu_app *a = mu_app_create();
-    mu_text_set(&a->id, "/a");
-    mu_app_add_exposed(a)->host = mu_xstrdup("h");
-    mu_pairs_add(&a->exposed_options, "0", options);
-    MU_AUTO_BUF(out, MU_REGISTRY_VALUE_MAX);
-    struct mu_jw w;
-    mu_jw_init(&w, &out);
-    app_encode(&w, a);
-    assert_non_null(strstr(mu_buf_str(&out), "{\\\"allowFrom\\\":[\\\"100::\\\"],"));
-
-    struct mu_error err;
-    mu_auto_jv struct mu_jv *stored = mu_jv_parse(out.data, out.len);
-    struct mu_app *read = app_decode(&(struct mu_jr){.err = &err}, stored);
-    assert_string_equal(mu_pairs_get(&read->exposed_options, "0"), options);
-    mu_app_unref(read);
-    mu_app_unref(a);
-}
-
 static void an_unknown_registry_key_or_an_empty_app_record_is_refused(void **state)
 {
     (void)state;
@@ -398,12 +349,8 @@ int main(void)
         cmocka_unit_test(only_rights_from_an_older_version_may_go_unenforced),
         cmocka_unit_test(only_a_record_that_says_so_is_in_the_private_network),
         cmocka_unit_test(scheduler_records_read_back_the_same),
-        cmocka_unit_test(
-            the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it),
-        cmocka_unit_test(
-            the_extra_member_has_the_form_of_marathons_api_for_older_masters),
-        cmocka_unit_test(an_older_master_finds_no_address_of_a_guarded_app),
-        cmocka_unit_test(an_older_master_lets_nobody_into_a_domain_with_a_password),
+        cmocka_unit_test(the_record_of_an_app_keeps_its_volumes),
+        cmocka_unit_test(the_extra_member_has_the_form_of_marathons_api),
         cmocka_unit_test(an_unknown_registry_key_or_an_empty_app_record_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

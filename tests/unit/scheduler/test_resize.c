@@ -269,26 +269,16 @@ static void an_idle_home_gets_the_new_size_when_it_is_used_again(void **state)
     world_close(&w);
 }
 
-static bool record_bars_older(struct world *w)
-{
-    const struct scheduler_record *r = mu_omap_lower_bound(&w->records, "homes/")->value;
-    return mu_resources_scalar(&r->home->resources, "muster_new_ports") > 0;
-}
-
-/* An older master would read as many of the app's ports as the home has. */
-static void an_older_master_cannot_use_a_home_with_another_number_of_ports(void **state)
+static void a_stopped_app_starts_with_other_ports_under_a_new_leader(void **state)
 {
     (void)state;
     struct world w;
     free(open_with(&w, 1, small));
     change(&w, sized(0, small));
-    assert_false(record_bars_older(&w));
     change(&w, sized(0, large));
-    assert_true(record_bars_older(&w));
     world_crash(&w);
     change(&w, sized(1, large));
     assert_runs(&w, 1, large);
-    assert_false(record_bars_older(&w));
     world_close(&w);
 }
 
@@ -375,7 +365,7 @@ int main(void)
         cmocka_unit_test(a_rollback_gives_back_the_additions_and_shrinks_no_volume),
         cmocka_unit_test(a_crash_at_any_commit_loses_no_volume_and_leaves_no_reservation),
         cmocka_unit_test(an_idle_home_gets_the_new_size_when_it_is_used_again),
-        cmocka_unit_test(an_older_master_cannot_use_a_home_with_another_number_of_ports),
+        cmocka_unit_test(a_stopped_app_starts_with_other_ports_under_a_new_leader),
         cmocka_unit_test(a_master_that_drops_the_reservation_is_not_asked_all_the_time),
         cmocka_unit_test(a_volume_with_data_cannot_shrink_or_move),
         cmocka_unit_test(an_app_without_data_changes_freely),

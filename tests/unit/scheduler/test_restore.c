@@ -119,8 +119,7 @@ static void an_agent_that_keeps_nothing_causes_a_warning(void **state)
     }
 }
 
-/* An older master reads only the members in front of "retained". */
-static void an_older_master_sees_an_idle_home_of_no_app(void **state)
+static void the_record_of_a_retained_home_has_its_state(void **state)
 {
     (void)state;
     struct scheduler_home_record home = {.id = {"h"},
@@ -137,12 +136,6 @@ static void an_older_master_sees_an_idle_home_of_no_app(void **state)
                      0);
     assert_string_equal(back.home->app_id, "/db");
     assert_true(back.home->is_given_up && back.home->keeps_data);
-    scheduler_record_release(&back);
-    strstr(text.data, "\"retained\"")[1] = 'x';
-    assert_int_equal(scheduler_record_decode("homes/h", text.data, text.len, &back, &err),
-                     0);
-    assert_string_equal(back.home->app_id, "-");
-    assert_true(!back.home->is_given_up && back.home->has_data && back.home->is_kept);
     scheduler_record_release(&back);
     mu_buf_release(&text);
 }
@@ -321,7 +314,7 @@ int main(void)
         cmocka_unit_test(a_wipe_keeps_nothing),
         cmocka_unit_test(an_older_copy_learns_that_its_restore_has_happened),
         cmocka_unit_test(an_agent_that_keeps_nothing_causes_a_warning),
-        cmocka_unit_test(an_older_master_sees_an_idle_home_of_no_app),
+        cmocka_unit_test(the_record_of_a_retained_home_has_its_state),
         cmocka_unit_test(a_restore_replaces_the_instance_wherever_the_leader_dies),
         cmocka_unit_test(a_restored_instance_never_starts_empty),
         cmocka_unit_test(a_restore_that_cannot_work_is_refused),

@@ -45,10 +45,8 @@ static const char *const good_lines[] = {
     "{'kind':'public','port':8000,'groups':['a','*']},"
     "{'kind':'route','host':'*.example.org','path':'/api','https':true}]}]}\n",
     "{'type':'service','id':'/a','ports':[{'id':'0','http':true,'http2':true,"
-    "'doors':[{'kind':'site','site':'route','host':'a','path':'/b','prefers_https':true,"
-    "'strip':true,'redirect_to':'c','timeout':9,'allowed':['::1']}]},"
-    "{'id':'closed/','dead_end':true,'http':true,"
-    "'doors':[{'kind':'route','host':'a','path':'/b'}]}]}\n",
+    "'doors':[{'kind':'route','host':'a','path':'/b','prefers_https':true,"
+    "'strip':true,'redirect_to':'c','timeout':9,'allowed':['::1']}]}]}\n",
     "{'type':'instance','id':'f/t','state':'leaving','agent':'S1','agent_ip':'10.0.0.1',"
     "'service':'/shop/db','task':'t','task_name':'a\\nb','discovery_name':'d',"
     "'framework_name':'m','container_ip':'fd00::2','endpoints':[{'service':'/shop/db',"
@@ -85,6 +83,22 @@ static void each_line_is_written_as_it_was_read(void **state)
         assert_string_equal(mu_buf_str(&out), expected);
         svc_line_release(&line);
     }
+}
+
+static void the_guarded_door_of_the_previous_release_is_read(void **state)
+{
+    (void)state;
+    struct svc_line line;
+    assert_int_equal(
+        decode("{'type':'service','id':'/a','ports':[{'id':'0','http':true,'doors':["
+               "{'kind':'site','site':'route','host':'a','allowed':['::1']}]},"
+               "{'id':'closed/','dead_end':true,'http':true,"
+               "'doors':[{'kind':'route','host':'a'}]}]}",
+               &line),
+        0);
+    assert_int_equal(line.service->port_count, 1);
+    assert_true(svc_has_guarded_route(&line.service->ports[0]));
+    svc_line_release(&line);
 }
 
 static void a_line_may_be_cut_or_damaged_at_every_byte(void **state)
@@ -525,6 +539,7 @@ int main(void)
 #define WITH_HOST(test) cmocka_unit_test_setup_teardown(test, open_host, close_host)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_line_is_written_as_it_was_read),
+        cmocka_unit_test(the_guarded_door_of_the_previous_release_is_read),
         cmocka_unit_test(a_line_may_be_cut_or_damaged_at_every_byte),
         cmocka_unit_test(a_bad_entry_is_removed_and_news_are_skipped),
         cmocka_unit_test(the_splitter_takes_any_pieces_and_skips_a_long_line),

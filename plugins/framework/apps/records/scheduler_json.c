@@ -1,6 +1,6 @@
 /* See scheduler_json.h. A master writes only the members that it knows. So during an
- * upgrade, an older leader drops newer members of the records that it changes.
- * app_extra_json.h explains how the records of apps avoid this loss. */
+ * upgrade, an older leader drops newer members of the records that it changes. See
+ * machine/commands/version_check.h. */
 #include "records/scheduler_json.h"
 
 #include <inttypes.h>
@@ -495,12 +495,7 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
         mu_jw_object_end(w);
         return;
     }
-    /* An older master would destroy the data of this home. So that master reads an idle
-     * home of an app that cannot exist, which it never touches. The true state is in a
-     * member that it does not know. */
-    mu_jw_kv_string(w, "app", "-");
-    mu_jw_kv_bool(w, "made", true);
-    mu_jw_kv_bool(w, "kept", true);
+    /* The state of such a home is in an object of its own. */
     mu_jw_key(w, h->is_hidden ? "hidden" : "retained");
     mu_jw_object_begin(w);
     home_state_encode(w, h);
@@ -513,6 +508,15 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_object_end(w);
 }
 
+static void migrate_home_resources(struct mu_resources *resources)
+{
+    struct mu_resources bar = {0};
+    int rc = mu_resources_add_scalar(&bar, "muster_new_ports", "*", 1000, NULL);
+    rc = rc < 0 ? rc : mu_resources_subtract(resources, &bar, NULL);
+    (void)rc; /* most homes lack the resource */
+    mu_resources_release(&bar);
+}
+
 static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct mu_jv *o)
 {
     struct scheduler_home_record *h = mu_xcalloc(1, sizeof(*h));
@@ -521,6 +525,7 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->host = mu_jr_strdup(r, o, "host");
     mu_pairs_decode(r, o, "attrs", &h->attributes);
     mu_resources_decode(r, o, "res", &h->resources);
+    migrate_home_resources(&h->resources);
     h->ports = port_list_decode(r, o, "ports", &h->port_count);
     h->has_number = mu_jv_get(o, "number") != NULL;
     h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);

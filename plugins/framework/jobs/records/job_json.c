@@ -41,17 +41,7 @@ static uint64_t count_decode(struct mu_jr *r, const struct mu_jv *o, const char 
 static void task_member_encode(struct mu_jw *w, const struct mu_app *task)
 {
     mu_jw_key(w, "task");
-    /* With borrows, the record would lack `id`. An older master could then load no job at
-     * all. */
-    struct mu_app plain = *task;
-    plain.borrows = (struct mu_pairs){0};
-    mu_jw_object_begin(w);
-    app_encode_members(w, &plain);
-    if (task->borrows.count > 0) {
-        mu_jw_key(w, "borrows");
-        mu_pairs_encode(w, &task->borrows);
-    }
-    mu_jw_object_end(w);
+    app_encode(w, task);
 }
 
 static struct mu_app *task_member_decode(struct mu_jr *r, const struct mu_jv *o)
@@ -96,7 +86,7 @@ static void definition_encode(struct mu_jw *w, const struct job *j)
         mu_jw_key(w, "schedule");
         schedule_encode(w, &j->schedule);
     }
-    /* An older master would keep a digest inside the task through every pull. */
+    /* The digest has a member of its own. */
     struct mu_app by_tag = *j->task;
     by_tag.image_digests = (struct mu_pairs){0};
     task_member_encode(w, &by_tag);

@@ -147,11 +147,6 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->host = mu_xstrdup(r->host != NULL ? r->host : "");
     mu_pairs_copy(&h->attributes, &r->attributes);
     mu_resources_copy(&h->resources, &r->resources);
-    struct mu_resources bar = {0};
-    h->resize.bars_older =
-        mu_resources_add_scalar(&bar, HOME_BAR, "*", 1000, NULL) == 0 &&
-        mu_resources_subtract(&h->resources, &bar, NULL) == 0;
-    mu_resources_release(&bar);
     h->port_count = r->port_count;
     h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
     /* is_kept means that the home is kept without an instance. Check is_given_up too,

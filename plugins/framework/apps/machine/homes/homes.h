@@ -38,13 +38,7 @@ struct home_resize {
      * no room for the new one. fell_back_ms is the monotonic time of that launch. */
     bool has_fallen_back;
     uint64_t fell_back_ms;
-    /* The app has another number of ports than the home. A master of an older version
-     * would read past the end of one of the two lists. So the home's record gets the
-     * resource HOME_BAR, which no agent offers, and such a master starts no task here.
-     * The same holds while the home lacks a volume of the app. */
-    bool bars_older;
 };
-#define HOME_BAR "muster_new_ports"
 
 /* The part of a home that belongs to pauses.h. */
 struct home_pause {
@@ -124,8 +118,7 @@ struct sched_home {
     bool
         is_from_backup; /* this leader has switched it in for a restore, not for a move */
     bool is_being_taken_back; /* the registry is writing the way back to this home */
-    /* Its app only holds volumes, or borrows some. An older master cannot read that app,
-     * and might take it for deleted. So the record hides the home from such a master. */
+    /* Its app only holds volumes, or borrows some. The record calls this "hidden". */
     bool is_hidden;
     /* See single.h. Container paths of the volumes that were added and may not exist, and
      * of those that a user has deleted. */

@@ -135,10 +135,10 @@ static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app
     }
     bool is_current = t != NULL && !t->is_old;
     if (is_current && lacks) {
-        emit_log(s, MU_WARN,
-                 "an instance has less than its app asks for, probably because an older "
-                 "master has started it. Restart the app: app=%s task=%s",
-                 h->app_id, t->id);
+        emit_log(
+            s, MU_WARN,
+            "an instance has less than its app asks for. Restart the app: app=%s task=%s",
+            h->app_id, t->id);
     }
     /* The app has returned to the configuration of this task. An earlier leader may have
      * reserved an addition for the configuration in between. */
@@ -151,29 +151,13 @@ static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app
         s->demand.new_work || mu_omap_get(&s->homes.resizing, h->key) != NULL;
 }
 
-/* Would an older master start a task of def, which may be NULL, with wrong resources? */
-static bool misleads_older(const struct sched_home *h, const struct mu_app *def)
-{
-    bool does =
-        def != NULL && (ports_defined(def) != h->port_count || def->disk_count == 0);
-    for (size_t i = 0; def != NULL && i < def->disk_count; i++) {
-        does =
-            does || home_find_volume(&h->resources, def->disks[i].container_path) == NULL;
-    }
-    return does;
-}
-
-/* See bars_older in homes.h. A user can also cancel the running deployment while an older
- * master leads, so the definition before the deployment counts too. */
+/* A user can cancel the running deployment, so the definition before it counts too. */
 static void
-bar_older(struct scheduler *s, const struct sched_app *a, struct sched_home *h)
+settle_hidden(struct scheduler *s, const struct sched_app *a, struct sched_home *h)
 {
-    const struct mu_app *from = previous_def(a);
-    bool bars = misleads_older(h, a->def) || misleads_older(h, from);
-    bool hides = home_must_hide(a->def) || home_must_hide(from);
-    if (bars != h->resize.bars_older || hides != h->is_hidden) {
+    bool hides = home_must_hide(a->def) || home_must_hide(previous_def(a));
+    if (hides != h->is_hidden) {
         h->is_hidden = hides;
-        h->resize.bars_older = bars;
         store_home(s, h);
     }
 }
@@ -187,7 +171,7 @@ void resize_settle(struct scheduler *s, struct sched_app *a, const struct goal *
         if (h->state == HOME_GIVEN_UP || mu_resources_empty(&h->resources)) {
             continue;
         }
-        bar_older(s, a, h);
+        settle_hidden(s, a, h);
         struct home_resize *r = &h->resize;
         bool is_replacing = g->mode == GOAL_RESTART && h->task != NULL && h->task->is_old;
         if (r->version_ms == g->def->version_ms && r->is_replacing == is_replacing &&

@@ -192,10 +192,6 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->host = mu_xstrdup(h->host);
     mu_pairs_copy(&r->attributes, &h->attributes);
     mu_resources_copy(&r->resources, &h->resources);
-    if (h->resize.bars_older && h->restore.count == 0) {
-        int rc = mu_resources_add_scalar(&r->resources, HOME_BAR, "*", 1000, NULL);
-        MU_ASSERT(rc == 0); /* no other resource has this name */
-    }
     r->port_count = h->port_count;
     r->ports = mu_xmemdup(h->ports, h->port_count * sizeof(*h->ports));
     r->has_number = h->number != HOME_NO_NUMBER;
