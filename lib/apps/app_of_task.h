@@ -36,17 +36,16 @@ static inline const char *plug_container_of_task(const char *task_id)
 }
 
 /* The task of a job's run has the id of an app's task at the job's path, such as
- * "shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11". So agents of all versions apply the
+ * "shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11". So agents apply the
  * rules of that path to it. The version of the UUID tells the two apart.
  *
  * If the variant of the UUID is 'c', the run's id stands before the UUID:
- * "shop_backup.20260105030000sched.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11". Version 0.2.0
- * takes such a task for a run of another job in the same group. */
+ * "shop_backup.20260105030000sched.2c4b4a5e-6f1d-8b0c-cd3c-0d6f5a3b7e11". All new tasks
+ * have this form. */
 #define PLUG_RUN_UUID_VERSION '8'
 #define PLUG_UUID_VERSION_AT 14
 #define PLUG_RUN_UUID_VARIANT 'c'
 #define PLUG_UUID_VARIANT_AT 19
-#define PLUG_RUN_IN_TASK_SINCE "0.3.0"
 /* A label of such a task: the id of the app that the run is like. */
 #define PLUG_LABEL_LIKE "MUSTER_JOB_LIKE"
 

@@ -28,14 +28,6 @@ static inline const char *plug_option_find(const struct mu_pairs *parameters,
     return NULL;
 }
 
-/* Does the app have Docker parameters that need version 0.4.0? */
-static inline bool plug_has_own_options(const struct mu_app *app)
-{
-    return plug_option_find(&app->parameters, app->is_private ? PLUG_OPTIONS_OWN
-                                                  "mac-address "
-                                                              : PLUG_OPTIONS_OWN) != NULL;
-}
-
 /* Return the name of the partner, or NULL. */
 static inline const char *plug_partner_name(const struct mu_pairs *parameters)
 {

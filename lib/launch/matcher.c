@@ -11,7 +11,6 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_secrets.h"
-#include "apps/task_files.h"
 #include "base/check.h"
 #include "base/decimal.h"
 #include "containers/images/pins.h"
@@ -236,7 +235,7 @@ static bool has_native_network(const struct mu_app *app)
            app->container_type != MU_CONTAINER_DOCKER;
 }
 
-/* An agent of an older version would start the task without its secrets and volumes, and
+/* An agent of Mesos would start the task without its secrets and volumes, and
  * would ignore the task's resource limits. So refuse the offers of such an agent for apps
  * that use these features. Apps with checks can run on such an agent, but the checks do
  * not run. */
@@ -254,7 +253,7 @@ static bool match_abilities(const struct match_request *in, struct match_result 
          "secrets that are not stored", "has no --secrets_dir"},
         {MU_GETS_SECRETS, in->app->secret_versions.count > 0, "stored secrets",
          "lacks the plugin 'secrets'"},
-        {MU_CAN_WRITE_FILES, in->app->files.count > 0, "files", "needs an upgrade"},
+        {MU_CAN_WRITE_FILES, in->app->files.count > 0, "files", "does not support them"},
         {0,
          (in->abilities & MU_LACKS_ROOT) != 0 &&
              (in->abilities & MU_LACKS_CONFINEMENT) == 0 && mounts_files(in->app),
@@ -295,14 +294,14 @@ bool match_kind(const struct match_request *in, struct match_result *out)
     const struct mu_app *app = in->app;
     const char *host = in->place.host;
     uint32_t abilities = in->abilities;
-    /* An agent from before MU_CAN_FILES gives the containers of a pod a directory of the
+    /* An agent without MU_CAN_FILES gives the containers of a pod a directory of the
      * sandbox in place of a persistent volume, and the data would be lost. This check is
      * here because it also holds for homes that exist. abilities 0: not known yet. */
     if (app->disk_count > 0 && (app->pod != NULL || has_files(app)) && abilities != 0 &&
         (abilities & MU_CAN_FILES) == 0) {
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
-                       "%s: the agent on %.60s needs an upgrade",
+                       "%s: the agent on %.60s does not support them",
                        app->pod != NULL ? "persistent volumes of pods"
                                         : "secret volumes and pullConfig",
                        host);
@@ -316,7 +315,7 @@ bool match_kind(const struct match_request *in, struct match_result *out)
         (void)snprintf(
             out->text, sizeof(out->text),
             (needed & ~abilities & MU_CAN_WRITE_FILES) != 0
-                ? "files: the agent on %.60s needs an upgrade"
+                ? "files: the agent on %.60s does not support them"
                 : "stored secrets: the agent on %.60s lacks the plugin 'secrets'",
             host);
         return false;
@@ -337,67 +336,14 @@ bool match_kind(const struct match_request *in, struct match_result *out)
     return true;
 }
 
-static bool has_pushed_image(const struct mu_app *app)
-{
-    bool has = false;
-    for (size_t i = 0; i < plug_image_count(app); i++) {
-        const char *name = plug_image_at(app, i).name;
-        has = has || (plug_image_is_pushed(name) && strchr(name, '@') != NULL);
-    }
-    return has;
-}
-
-static bool match_pushed(const struct match_request *in, struct match_result *out)
-{
-    bool can = !has_pushed_image(in->app) || in->version == NULL ||
-               strverscmp(in->version, "0.3.0") >= 0;
-    if (!can) {
-        out->reason = MATCH_CONSTRAINT;
-        (void)snprintf(out->text, sizeof(out->text),
-                       "pushed images: the agent on %.60s needs an upgrade",
-                       in->place.host);
-    }
-    return can;
-}
-
-bool match_file_layout(const struct match_request *in, struct match_result *out)
-{
-    bool has_blob = plug_files_have_blob(&in->app->files, NULL);
-    bool can = !plug_files_have_layout(&in->app->files) || in->version == NULL ||
-               strverscmp(in->version, has_blob ? "0.5.0" : "0.4.0") >= 0;
-    if (!can) {
-        out->reason = MATCH_CONSTRAINT;
-        (void)snprintf(out->text, sizeof(out->text),
-                       "%s in 'files': the agent on %.60s needs an upgrade",
-                       has_blob ? "blobs" : "directories and owners", in->place.host);
-    }
-    return can;
-}
-
-static bool match_options(const struct match_request *in, struct match_result *out)
-{
-    bool can = !plug_has_own_options(in->app) || in->version == NULL ||
-               strverscmp(in->version, "0.4.0") >= 0;
-    if (!can) {
-        out->reason = MATCH_CONSTRAINT;
-        (void)snprintf(out->text, sizeof(out->text),
-                       "Docker parameters: the agent on %.60s needs an upgrade",
-                       in->place.host);
-    }
-    return can;
-}
-
 bool match_borrowing(const struct match_request *in, struct match_result *out)
 {
-    /* An agent from before 0.3.0 would not let the task's user write to the volumes, and
-     * would fill none. */
     bool can = (in->app->borrows.count == 0 && !in->app->fills_volumes) ||
-               ((in->abilities & MU_CAN_LEND) != 0 &&
-                (in->version == NULL || strverscmp(in->version, "0.3.0") >= 0));
+               (in->abilities & MU_CAN_LEND) != 0;
     if (!can) {
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
-                       "%s: the agent on %.60s needs an upgrade",
+                       "%s: the agent on %.60s does not support that",
                        in->app->borrows.count > 0 ? "shared volumes" : "fillVolumes",
                        in->place.host);
     }
@@ -412,24 +358,6 @@ bool match_network(const struct match_request *in, struct match_result *out)
     }
     refuse(out, MATCH_CONSTRAINT, mu_buf_str(&text));
     return false;
-}
-
-bool match_master(const struct mu_app *app, uint32_t lacks, struct match_result *out)
-{
-    bool drops_files = (lacks & MU_CAN_FILES) != 0 && has_files(app);
-    bool drops_linux = (lacks & MU_CAN_LINUX_INFO) != 0 &&
-                       linux_info_needs(enforced_linux_info(app)) != 0;
-    bool drops_texts = (lacks & MU_CAN_WRITE_FILES) != 0 && app->files.count > 0;
-    if (drops_files || drops_linux || drops_texts) {
-        out->reason = MATCH_CONSTRAINT;
-        (void)snprintf(out->text, sizeof(out->text),
-                       "%s: the master needs an upgrade, because its version would start "
-                       "the task without that",
-                       drops_files   ? "secret volumes and pullConfig"
-                       : drops_texts ? "files"
-                                     : "linuxInfo");
-    }
-    return !drops_files && !drops_linux && !drops_texts;
 }
 
 static bool match_constraints(const struct match_request *in, struct match_result *out)
@@ -511,9 +439,7 @@ void match_offer(const struct match_request *in,
     } else {
         out->matched = match_kind(in, out) && match_abilities(in, out) &&
                        match_constraints(in, out) && match_borrowing(in, out) &&
-                       match_pushed(in, out) && match_options(in, out) &&
-                       match_file_layout(in, out) && match_network(in, out) &&
-                       match_scalars(in, &roles, out) &&
+                       match_network(in, out) && match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -546,7 +472,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
     /* If an app has constraints or persistent volumes, a match also depends on where its
      * other instances or its reserved volumes are. So the app gets a key of its own. */
     if (app->constraint_count > 0 || app->disk_count > 0 || app->borrows.count > 0 ||
-        plug_has_own_options(app)) {
+        plug_partner_name(&app->parameters) != NULL) {
         (void)mu_buf_puts(out, app->id);
         return;
     }
@@ -567,8 +493,6 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
     (void)mu_buf_puts(out, app->secret_versions.count > 0 ? " stored" : "");
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
     (void)mu_buf_puts(out, app->is_private ? " private" : "");
-    (void)mu_buf_puts(out, has_pushed_image(app) ? " pushed" : "");
-    (void)mu_buf_puts(out, plug_files_have_blob(&app->files, NULL) ? " blobs" : "");
     (void)mu_buf_puts(out, plug_images_are_pending(app) ? " pending" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {

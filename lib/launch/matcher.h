@@ -91,14 +91,8 @@ enum match_relevance match_relevance(const struct match_request *in,
 /* Can the agent put the app's tasks into their network now? Otherwise like match_kind().
  * match_host() leaves this out, because the answer may change at any time. */
 bool match_network(const struct match_request *in, struct match_result *out);
-/* Does the agent know the folders, links and owners of the app's files? Otherwise like
- * match_kind(). */
-bool match_file_layout(const struct match_request *in, struct match_result *out);
 /* Can the agent give the app the volumes that it borrows? Otherwise like match_kind(). */
 bool match_borrowing(const struct match_request *in, struct match_result *out);
-/* Does a master that lacks these abilities pass the app's tasks on whole? If not, this
- * sets out->reason and out->text. */
-bool match_master(const struct mu_app *app, uint32_t lacks, struct match_result *out);
 /* Append a key that describes what app needs from an offer. Apps with equal keys match
  * the same offers, and are refused with the same text. An app with constraints has a key
  * of its own. */

@@ -314,8 +314,8 @@ void task_checks_build(const struct task_place *place, struct mu_checks *out)
     }
 }
 
-/* Return the source of the secret with this name, or NULL. Older agents refuse a source
- * that begins with '/', so they get the other spelling. */
+/* Return the source of the secret with this name, or NULL. The agent gets it
+ * without a leading '/'. */
 static const char *source_of(const struct mu_map *sources, const char *name)
 {
     const char *source = mu_map_get(sources, name);

@@ -111,21 +111,6 @@ mesos_offer_read(const Mesos__V1__Offer *m, struct mu_offer *out, struct mu_erro
 
 typedef Mesos__V1__Scheduler__Event event_t;
 
-/* Return what a master of Muster can pass on to its agents, or 0 for a master of Mesos.
- * Two versions of Muster do not send their abilities. They are the only ones that give
- * their own number as Mesos' version. */
-static uint32_t master_abilities(const Mesos__V1__Scheduler__Event__Subscribed *m)
-{
-    const uint32_t of_0_1 = (MU_CAN_V0 << 1) - 1; /* MU_CAN_V0 was the last one */
-    const char *version = m->master_info != NULL ? m->master_info->version : NULL;
-    if (m->has_muster_abilities || version == NULL) {
-        return m->muster_abilities;
-    }
-    return strcmp(version, "0.1.0") == 0   ? of_0_1
-           : strcmp(version, "0.2.0") == 0 ? of_0_1 | MU_CAN_FILES | MU_CAN_LINUX_INFO
-                                           : 0;
-}
-
 static int read_subscribed(const event_t *ev, struct mu_msg *out, struct mu_error *err)
 {
     const Mesos__V1__Scheduler__Event__Subscribed *m = ev->subscribed;
@@ -134,7 +119,7 @@ static int read_subscribed(const event_t *ev, struct mu_msg *out, struct mu_erro
                           ? mesos_ms_from_seconds(m->heartbeat_interval_seconds)
                           : 0;
     out->heartbeat_ms = (uint64_t)(beat_ms > 0 ? beat_ms : HEARTBEAT_MS);
-    out->abilities = master_abilities(m);
+    out->abilities = m->muster_abilities;
     if (m->master_info != NULL) {
         mu_msg_set_text(out, m->master_info->id);
     }

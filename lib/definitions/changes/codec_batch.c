@@ -432,7 +432,8 @@ static void add_image_wishes(const struct mrt_batch_reader *r)
         struct mu_app *app = r->out->apps[i].app;
         bool follows_policy =
             app->force_pull && json_object_get(r->digests, app->id) == NULL;
-        /* Without `digests`, the scheduler resolves the tags of the services that change. */
+        /* Without `digests`, the scheduler resolves the tags of the services that change.
+         */
         if (plug_is_compose_service(app) && app->image_choice == MU_IMAGE_KEEP &&
             (r->digests == NULL || follows_policy)) {
             app->image_choice = MU_IMAGE_FOLLOW_TAG;

@@ -214,4 +214,3 @@ void mrt_starts_settle(struct mu_app *app)
         mu_app_unref(before);
     }
 }
-

@@ -179,7 +179,7 @@ static void submit_apps(struct prj_operation *o)
     cmd.principal = req->principal;
     /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
     if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
-        cmd.accepted_hazards |= MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME;
+        cmd.accepted_hazards |= plug_guards_hazards(PLUG_GUARD_DATA_LOSS);
     }
     cmd.keeps_dependents = o->order.keeps_dependents;
     if (o->order.keeps_images) {

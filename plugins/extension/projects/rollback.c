@@ -13,7 +13,6 @@
 #include "containers/compose_labels.h"
 #include "containers/images/codec_credentials.h"
 #include "kit/texts.h"
-#include "peers/older/masters.h"
 #include "rights/walls.h"
 #include "setting_owners.h"
 
@@ -330,9 +329,7 @@ find_secret_obstacle(const struct way_back *w, const char *name, const char *ver
     if (!prj_secret_has_version(&w->p->from, name, version)) {
         return "the earlier one is not kept";
     }
-    return plug_has_older_master(w->p->from.core, "0.5.0")
-               ? "a master is older than 0.5.0"
-               : NULL;
+    return NULL;
 }
 
 /* Fill name -> version with the values that the project's secrets had in the target. */

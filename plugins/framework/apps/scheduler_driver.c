@@ -126,35 +126,10 @@ static char **copy_texts(const char *const *texts, size_t count)
     return out;
 }
 
-/* Plugins of older ABIs have shorter requests. That of 0.1 ends before the groups. */
-static void take_fields(struct mu_command_request *dst,
-                        const struct mu_command_request *src)
-{
-    size_t size = offsetof(struct mu_command_request, groups);
-    if (src->struct_size >= sizeof(*dst)) {
-        size = sizeof(*dst);
-    } else if (src->struct_size >= offsetof(struct mu_command_request, deployment_id)) {
-        size = offsetof(struct mu_command_request, deployment_id);
-    } else if (src->struct_size >= offsetof(struct mu_command_request, declared)) {
-        size = offsetof(struct mu_command_request, declared);
-    } else if (src->struct_size >= offsetof(struct mu_command_request, again)) {
-        size = offsetof(struct mu_command_request, again);
-    } else if (MU_HAS(struct mu_command_request, src, quiet)) {
-        size = offsetof(struct mu_command_request, principal);
-    } else if (src->struct_size >= offsetof(struct mu_command_request, hold_ms)) {
-        size = offsetof(struct mu_command_request, hold_ms);
-    } else if (src->struct_size >=
-               offsetof(struct mu_command_request, enforcing_groups)) {
-        size = offsetof(struct mu_command_request, enforcing_groups);
-    }
-    *dst = (struct mu_command_request){0};
-    memcpy(dst, src, size);
-}
-
 static void command_copy(struct mu_command_request *dst,
                          const struct mu_command_request *src)
 {
-    take_fields(dst, src);
+    *dst = *src;
     const struct mu_app **apps = mu_xcalloc(src->app_count + 1, sizeof(*apps));
     for (size_t i = 0; i < src->app_count; i++) {
         /* A struct mu_app is immutable, so a reference is enough. */
@@ -162,7 +137,6 @@ static void command_copy(struct mu_command_request *dst,
     }
     dst->apps = apps;
     dst->ids = (const char *const *)copy_texts(src->ids, src->id_count);
-    /* For a plugin of ABI 0.1, take_fields() has left the groups empty. */
     dst->groups = (const char *const *)copy_texts(dst->groups, dst->group_count);
     dst->gone_groups =
         (const char *const *)copy_texts(dst->gone_groups, dst->gone_group_count);

@@ -21,7 +21,6 @@
 #include "records/job_json.h"
 #include "resolve.h"
 
-#define FIRST_VERSION_WITH_JOBS "0.2.0"
 /* Scheduled runs wait this long for a new leader's releases. They must not depend on the
  * store of the plugins for ever. */
 #define RELEASES_WAIT_MS 60000u
@@ -484,32 +483,6 @@ static void explain_store(void *arg, struct mu_buf *out)
     }
 }
 
-struct older_master {
-    const char *than;
-    char name[112], version[24]; /* of the first one; "": none */
-};
-
-static void note_older_master(void *arg, const void *row)
-{
-    const struct mu_member_row *listed = row;
-    const struct mu_member *m = listed->member;
-    struct older_master *o = arg;
-    if (o->version[0] == '\0' && listed->state != MU_MEMBER_AWAY && m->version != NULL &&
-        m->version[0] != '\0' && strverscmp(m->version, o->than) < 0) {
-        (void)snprintf(o->name, sizeof(o->name), "%.80s:%u", m->hostname,
-                       (unsigned)m->port);
-        (void)snprintf(o->version, sizeof(o->version), "%.20s", m->version);
-    }
-}
-
-static bool look_for_older_master(void *arg, const char *version)
-{
-    const struct jobs_driver *d = arg;
-    struct older_master older = {.than = version};
-    d->core->list_masters(d->core, note_older_master, &older);
-    return older.version[0] != '\0';
-}
-
 static int
 look_up_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
 {
@@ -553,7 +526,6 @@ void jobs_driver_start(struct jobs_driver *d, struct jobs_config *cfg)
                                          .resolve = look_up_launch,
                                          .last_good = look_up_last_good,
                                          .stored_size = look_up_size,
-                                         .has_older_master = look_for_older_master,
                                          .explain_store = explain_store,
                                          .query_master = look_up_master,
                                          .network = &d->network};
@@ -614,30 +586,6 @@ static int call_runs(void *instance,
     return rc < 0 ? rc : jobs_view_runs(d->machine, job_id, run_id, max, cb, arg);
 }
 
-static void ignore_job(void *arg, const struct job_row *row)
-{
-    (void)arg;
-    (void)row;
-}
-
-/* While an older master leads, no job runs. Such a master damages nothing, so the jobs
- * that exist can still be changed and deleted. */
-static int
-check_masters(struct jobs_driver *d, const struct job_command *cmd, struct mu_error *err)
-{
-    struct older_master older = {.than = FIRST_VERSION_WITH_JOBS};
-    d->core->list_masters(d->core, note_older_master, &older);
-    for (size_t i = 0; older.version[0] != '\0' && i < cmd->job_count; i++) {
-        if (call_job(d, cmd->jobs[i]->id, ignore_job, NULL) == MU_E_NOT_FOUND) {
-            return mu_fail(err, MU_E_INVALID,
-                           "The master %s has version %s, which cannot run jobs. Upgrade "
-                           "all masters to version %s or later first.",
-                           older.name, older.version, FIRST_VERSION_WITH_JOBS);
-        }
-    }
-    return 0;
-}
-
 struct deletion {
     struct mu_map ids; /* no values */
     struct mu_error *err;
@@ -694,8 +642,7 @@ static int call_submit(void *instance,
     if (d->is_store_lost) {
         return mu_fail(err, MU_E_CORRUPT, "The store of the jobs cannot be read.");
     }
-    int rc = check_masters(d, cmd, err);
-    rc = rc < 0 ? rc : check_deletion(d, cmd, err);
+    int rc = check_deletion(d, cmd, err);
     if (rc < 0) {
         return rc;
     }

@@ -60,9 +60,6 @@ static void a_private_run_waits_for_a_host_with_the_network(void **state)
     struct world *w = *state;
     w->cfg.lookups.network = &network;
     fail_over(w, 0);
-    w->has_older_master = true;
-    assert_int_equal(put(w, private_job("shop.a")), MU_E_INVALID);
-    w->has_older_master = false;
     start_new(w, private_job("shop.a"));
     assert_int_equal(offer(w, 1), 0);
     assert_has(run_at(w, "shop.a", 0).waits_for, "can take it: h1 lacks nft.");
@@ -139,31 +136,17 @@ static void a_task_knows_its_run(void **state)
     assert_int_equal(t->max_completion_ms, 9 * SECOND);
 }
 
-static void a_task_has_the_id_of_its_run_if_all_can_read_that(void **state)
+static void a_task_has_the_id_of_its_run(void **state)
 {
-    static const struct {
-        const char *agent;
-        bool has_older_master, names_run;
-    } rows[] = {{"0.3.0", false, true},
-                {"0.10.0", false, true},
-                {"0.2.0", false, false},
-                {NULL, false, false},
-                {"0.3.0", true, false}};
     struct world *w = *state;
-    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
-        mu_auto_free char *version = mu_xstrdup(rows[i].agent);
-        struct plug_app_id job;
-        w->has_older_master = rows[i].has_older_master;
-        start_new(w, job_named("shop.backup"));
-        assert_int_equal(
-            offer_as(w, 1, (struct mu_offer){.agent_id = {"a1"}, .version = version}), 1);
-        const char *id = last_task(w)->id.s;
-        assert_int_equal(strstr(id, w->run_id) != NULL, rows[i].names_run);
-        assert_true(plug_job_of_task(id, &job));
-        assert_string_equal(job.s, "shop.backup");
-        assert_true(plug_app_of_task(id, &job));
-        assert_string_equal(job.s, "/shop/backup");
-    }
+    struct plug_app_id job;
+    start_new(w, job_named("shop.backup"));
+    const char *id = launch(w)->id.s;
+    assert_has(id, w->run_id);
+    assert_true(plug_job_of_task(id, &job));
+    assert_string_equal(job.s, "shop.backup");
+    assert_true(plug_app_of_task(id, &job));
+    assert_string_equal(job.s, "/shop/backup");
 }
 
 static void the_end_of_a_task_gives_status_and_reason(void **state)
@@ -475,11 +458,10 @@ static void a_run_takes_only_offers_of_its_role_and_of_its_volumes_host(void **s
     struct world *w = *state;
     char role[] = "shop";
     struct mu_offer right = {.agent_id = {"a2"}, .abilities = MU_ABILITIES, .role = role};
-    struct mu_offer wrong[] = {right, right, right, right};
+    struct mu_offer wrong[] = {right, right, right};
     wrong[0].role = NULL;
     wrong[1].agent_id.s[1] = '1';
     wrong[2].unavailable.is_set = true;
-    wrong[3].abilities &= ~MU_CAN_LEND;
     assert_int_equal(put(w, job_named("a")), 0);
     w->role = role;
     w->home = "a2";
@@ -488,7 +470,7 @@ static void a_run_takes_only_offers_of_its_role_and_of_its_volumes_host(void **s
     for (size_t i = 0; i < MU_COUNT_OF(wrong); i++) {
         assert_int_equal(offer_as(w, 1, wrong[i]), 0);
     }
-    assert_has(run_at(w, "a", 0).waits_for, "cannot share");
+    assert_has(run_at(w, "a", 0).waits_for, "is in maintenance");
     assert_int_equal(offer_as(w, 1, right), 1);
     assert_string_equal(mu_pairs_get(&last_task(w)->borrowed_volumes, "data"),
                         "volume-1");
@@ -749,7 +731,7 @@ int main(void)
         WORLD_TEST(without_jobs_it_costs_nothing),
         WORLD_TEST(nothing_leaves_before_it_is_stored),
         WORLD_TEST(a_task_knows_its_run),
-        WORLD_TEST(a_task_has_the_id_of_its_run_if_all_can_read_that),
+        WORLD_TEST(a_task_has_the_id_of_its_run),
         WORLD_TEST(the_end_of_a_task_gives_status_and_reason),
         WORLD_TEST(a_run_waits_for_an_agent_that_the_master_does_not_know),
         WORLD_TEST(retries_have_a_growing_delay_and_an_end),

@@ -46,12 +46,6 @@ static size_t stored_size(void *arg, const struct job *job)
     return 1000 + (job->description != NULL ? strlen(job->description) : 0);
 }
 
-static bool has_older_master(void *arg, const char *version)
-{
-    (void)version;
-    return ((const struct world *)arg)->has_older_master;
-}
-
 static int
 query_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
 {
@@ -291,8 +285,7 @@ int world_setup(void **state)
                                            .zone = find_zone,
                                            .resolve = resolve,
                                            .last_good = last_good,
-                                           .stored_size = stored_size,
-                                           .has_older_master = has_older_master};
+                                           .stored_size = stored_size};
     fail_over(w, 0);
     *state = w;
     return 0;
@@ -421,7 +414,6 @@ size_t offer(struct world *w, int cpus)
 {
     return offer_as(w, cpus,
                     (struct mu_offer){.agent_id = {"a1"},
-                                      .version = (char[]){"0.3.0"},
                                       .abilities = MU_ABILITIES | MU_GETS_SECRETS});
 }
 

@@ -53,7 +53,6 @@ struct world {
     const char *waits_for, *role, *secret_version, *home;
     const char *damaged; /* a new leader cannot read the record with this key */
     const char *zone;    /* the lookup `zone` answers with this one. NULL: as asked */
-    bool has_older_master;
     /* What the lookup `last_good` answers. */
     enum job_good good;
     const struct job *earlier;

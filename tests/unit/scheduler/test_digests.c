@@ -318,17 +318,12 @@ static void only_releases_and_compose_get_digests(void **state)
 {
     static const struct {
         bool has_release, is_compose, is_remote;
-        const char *name, *oldest, *image, *warning;
+        const char *name, *image, *warning;
     } rows[] = {
         {.name = "i:1", .image = "i:1"},
         {.is_compose = true, .name = "r:5000/i", .image = "r:5000/i:latest@" A},
         {.has_release = true, .name = "i@" C, .image = "i@" C},
-        {.has_release = true, .name = "i:1", .oldest = "0.3.0", .image = "i:1@" A},
-        {.has_release = true,
-         .name = "i:1",
-         .oldest = "0.2.0",
-         .image = "i:1",
-         .warning = "version 0.2.0"},
+        {.has_release = true, .name = "i:1", .image = "i:1@" A},
         {.has_release = true,
          .is_remote = true,
          .name = "i:1",
@@ -338,18 +333,10 @@ static void only_releases_and_compose_get_digests(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct world w;
-        struct oldest_master oldest = {0};
         world_create(&w);
         w.cfg.has_remote_master = rows[i].is_remote;
         w.digest = A;
         world_crash(&w); /* starts a scheduler with these settings */
-        snprintf(oldest.version, sizeof(oldest.version), "%s",
-                 rows[i].oldest != NULL ? rows[i].oldest : "");
-        const struct mu_command_request reset = {.type = MU_CMD_QUEUE_RESET};
-        world_step(&w, &(struct scheduler_event){.type = SCHED_EV_COMMAND,
-                                                 .token = ++w.next_command,
-                                                 .command = &reset,
-                                                 .oldest = &oldest});
         struct mu_app *a = version(ROLLING, "1");
         set_text(&a->image, rows[i].name);
         a->release.is_set = rows[i].has_release;

@@ -195,13 +195,6 @@ static void what_cannot_work_is_refused(void **state)
     a = joined(make_app("/a", 1));
     set_text(&a->executor, "/bin/executor");
     assert_refused(world_put(w, a), MU_E_INVALID, "'executor'");
-    const struct mu_command_request nothing = {.struct_size = sizeof(nothing)};
-    world_step(w, &(struct scheduler_event){
-                      .type = SCHED_EV_COMMAND,
-                      .command = &nothing,
-                      .oldest = &(struct oldest_master){"m2:5050", "0.2.0"}});
-    assert_refused(world_put(w, joined(make_app("/a", 1))), MU_E_INVALID,
-                   "The master m2:5050 has version 0.2.0");
 }
 
 /* ---- numbers ---- */

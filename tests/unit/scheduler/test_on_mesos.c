@@ -372,35 +372,6 @@ static void only_a_stored_app_may_have_a_check_that_nobody_runs(void **state)
     world_close(&w);
 }
 
-static void a_task_waits_for_a_master_that_passes_it_on_whole(void **state)
-{
-    (void)state;
-    for (int is_linux = 0; is_linux <= 1; is_linux++) {
-        struct world w;
-        open_remote(&w, MU_ABILITIES &
-                            ~(uint32_t)(is_linux ? MU_CAN_LINUX_INFO : MU_CAN_FILES));
-        struct mu_app *a = make_app("/a", 1);
-        if (is_linux) {
-            a->container_type = MU_CONTAINER_MESOS;
-            mu_pairs_add(&a->parameters, PLUG_SECCOMP_PROFILE, "default");
-        } else {
-            mu_pairs_add(&a->secrets, "s", "key");
-            mu_pairs_add(&a->secret_volumes, "key.pem", "s");
-        }
-        (void)world_put(&w, a);
-        world_advance(&w, 10000);
-        assert_int_equal(w.launched, 0);
-        assert_non_null(
-            strstr(view_queue(&w, "/a").waiting_for, "the master needs an upgrade"));
-        world_disconnect(&w);
-        w.master_abilities = MU_ABILITIES;
-        world_connect(&w);
-        world_advance(&w, 10000);
-        assert_int_equal(w.launched, 1);
-        world_close(&w);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -415,7 +386,6 @@ int main(void)
         cmocka_unit_test(a_check_from_outside_counts_once_it_has_reached_the_task),
         cmocka_unit_test(the_process_checks_only_a_task_that_runs),
         cmocka_unit_test(only_a_stored_app_may_have_a_check_that_nobody_runs),
-        cmocka_unit_test(a_task_waits_for_a_master_that_passes_it_on_whole),
     };
     return cmocka_run_group_tests_name("on_mesos", tests, NULL, NULL);
 }

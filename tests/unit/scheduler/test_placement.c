@@ -480,8 +480,7 @@ static void files_and_stored_secrets_need_an_agent_that_provides_them(void **sta
     struct match_result r;
     (void)mu_files_add(&a->files, MU_FILE_TEXT, "conf", "");
     assert_ability_needed(a, MU_CAN_WRITE_FILES,
-                          "files: the agent on n1 needs an upgrade (version 0.1.0)");
-    assert_false(match_master(a, MU_CAN_WRITE_FILES, &r));
+                          "files: the agent on n1 does not support them (version 0.1.0)");
     mu_files_release(&a->files);
     mu_pairs_add(&a->secrets, "db", "/shop/db");
     mu_pairs_add(&a->secret_env, "PASSWORD", "db");
@@ -507,54 +506,9 @@ static void a_pod_with_persistent_volumes_needs_an_agent_that_shares_them(void *
     (void)mu_app_add_container(a);
     assert_true(match_kind(ON_N1(a, MU_ABILITIES), &r));
     assert_false(match_kind(ON_N1(a, older), &r));
-    assert_string_equal(r.text,
-                        "persistent volumes of pods: the agent on n1 needs an upgrade");
+    assert_string_equal(
+        r.text, "persistent volumes of pods: the agent on n1 does not support them");
     mu_app_unref(a);
-}
-
-static void a_blob_needs_an_agent_that_unpacks_it(void **state)
-{
-    (void)state;
-    struct mu_app *a = make_app("/a", 1);
-    struct match_result r = {0};
-    struct match_request in = {.app = a, .place.host = "n1", .version = "0.4.0"};
-    (void)mu_files_add(&a->files, MU_FILE_BLOB, "/site", "localhost:5052/a@sha256:0");
-    assert_false(match_file_layout(&in, &r));
-    assert_string_equal(r.text, "blobs in 'files': the agent on n1 needs an upgrade");
-    in.version = "0.5.0";
-    assert_true(match_file_layout(&in, &r));
-    mu_app_unref(a);
-}
-
-static void a_pushed_image_needs_an_agent_that_serves_it(void **state)
-{
-    static const struct {
-        const char *image, *version;
-        bool matches;
-    } rows[] = {{"localhost:5052/a@sha256:0", "0.2.0", false},
-                {"localhost:5052/a@sha256:0", "0.3.0", true},
-                {"localhost:5052/a:1", "0.2.0", true}};
-    (void)state;
-    struct mu_resources free = resources("cpus:1;mem:64");
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-        struct mu_app *a = make_app("/a", 1);
-        struct mu_prng prng;
-        struct match_result r;
-        struct match_request in = {.app = a,
-                                   .role = "*",
-                                   .free = &free,
-                                   .place = {.host = "n1"},
-                                   .abilities = MU_ABILITIES,
-                                   .version = rows[i].version};
-        a->has_container = true;
-        mu_text_set(&a->image, rows[i].image);
-        mu_prng_seed(&prng, 1);
-        match_offer(&in, &prng, &r);
-        assert_int_equal(r.matched, rows[i].matches);
-        match_result_release(&r);
-        mu_app_unref(a);
-    }
-    mu_resources_release(&free);
 }
 
 static void an_app_needs_a_containerizer_for_its_kind(void **state)
@@ -673,8 +627,6 @@ int main(void)
             secrets_limits_volumes_and_networks_need_an_agent_that_supports_them),
         cmocka_unit_test(files_and_stored_secrets_need_an_agent_that_provides_them),
         cmocka_unit_test(a_pod_with_persistent_volumes_needs_an_agent_that_shares_them),
-        cmocka_unit_test(a_blob_needs_an_agent_that_unpacks_it),
-        cmocka_unit_test(a_pushed_image_needs_an_agent_that_serves_it),
         cmocka_unit_test(an_app_needs_a_containerizer_for_its_kind),
         cmocka_unit_test(app_with_checks_matches_an_agent_that_cannot_run_checks),
     };

@@ -1,8 +1,8 @@
 /* Pods: apps whose instances consist of several containers. */
 #include "residents_kit.h"
 
+#include "machine/commands/version_check.h"
 #include "machine/tasks/containers.h"
-#include "records/scheduler_json.h"
 
 static struct mu_pod_container *
 add_container(struct mu_app *pod, const char *name, const char *command)
@@ -44,74 +44,29 @@ static void put(struct world *w, struct mu_app *app)
 
 /* ---- definitions ---- */
 
-static uint64_t put_beside(struct world *w, const char *version, struct mu_app *app)
-{
-    const struct mu_app *apps[] = {app};
-    const struct mu_command_request c = {.struct_size = sizeof(c),
-                                         .type = MU_CMD_APPS_PUT,
-                                         .apps = apps,
-                                         .app_count = 1,
-                                         .force = true};
-    struct oldest_master oldest = {.name = "m2:5050"};
-    (void)snprintf(oldest.version, sizeof(oldest.version), "%s", version);
-    struct scheduler_event ev = {.type = SCHED_EV_COMMAND,
-                                 .token = ++w->next_command,
-                                 .command = &c,
-                                 .oldest = &oldest};
-    world_step(w, &ev);
-    world_run(w);
-    mu_app_unref(app);
-    return w->next_command;
-}
-
-static struct mu_app *app_with_pull_config(uint32_t instances)
-{
-    struct mu_app *a = make_app("/private", instances);
-    mu_pairs_add(&a->secrets, "login", "registry");
-    mu_pairs_add(&a->pull_secrets, "", "login");
-    return a;
-}
-
 static void a_new_feature_waits_until_all_masters_can_keep_it(void **state)
 {
+    static const struct {
+        struct oldest_master oldest;
+        int status;
+    } rows[] = {{{"m2:5050", "1.8.3"}, MU_E_INVALID},
+                {{"m2:5050", "1.9.0"}, 0},
+                {{"m2:5050", "1.10.0"}, 0},
+                {{"", ""}, 0}};
     (void)state;
     struct world w;
     world_open(&w);
-    assert_ok(&w, put_beside(&w, "0.1.0", make_app("/private", 0)));
-    assert_refused_with(&w, put_beside(&w, "0.1.0", app_with_pull_config(0)),
-                        MU_E_INVALID,
-                        "The master m2:5050 has version 0.1.0, which cannot keep images "
-                        "with a pullConfig. Upgrade all masters to version 0.2.0 or "
-                        "later first.");
-    struct mu_app *slashed = make_app("/slashed", 0);
-    mu_pairs_add(&slashed->secrets, "db", "/shop/db");
-    assert_refused_with(
-        &w, put_beside(&w, "0.1.0", slashed), MU_E_INVALID,
-        "The master m2:5050 has version 0.1.0, which cannot keep secrets whose source "
-        "begins with '/'. Upgrade all masters to version 0.2.0 or later first.");
-    struct mu_app *exposed = make_app("/exposed", 0);
-    mu_app_add_exposed(exposed)->as = 80;
-    assert_refused_with(
-        &w, put_beside(&w, "0.1.0", exposed), MU_E_INVALID,
-        "The master m2:5050 has version 0.1.0, which cannot keep definitions with "
-        "'expose'. Upgrade all masters to version 0.2.0 or later first.");
-    struct mu_app *raw = make_app("/raw", 0);
-    (void)mu_app_add_port(raw);
-    mu_text_set(&mu_app_add_exposed(raw)->host, "a.org");
-    mu_text_set(&mu_app_add_exposed(raw)->protocol, "tcp");
-    assert_refused_with(
-        &w, put_beside(&w, "0.2.0", raw), MU_E_INVALID,
-        "The master m2:5050 has version 0.2.0, which cannot keep a 'host' on a port with "
-        "the protocol tcp. Upgrade all masters to version 0.3.0 or later first.");
-    struct mu_app *site = make_app("/site", 0);
-    (void)mu_files_add(&site->files, MU_FILE_BLOB, "/site", "localhost:5052/a@sha256:0");
-    assert_refused_with(
-        &w, put_beside(&w, "0.4.0", site), MU_E_INVALID,
-        "The master m2:5050 has version 0.4.0, which cannot keep 'files' with 'blob'. "
-        "Upgrade all masters to version 0.5.0 or later first.");
-    assert_ok(&w, put_beside(&w, "0.10.0", app_with_pull_config(0)));
-    /* An older master that joins later does not lock the app. */
-    assert_ok(&w, put_beside(&w, "0.1.0", app_with_pull_config(2)));
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct outcome o = {0};
+        world_step(&w, &(struct scheduler_event){.type = SCHED_EV_TICK,
+                                                 .oldest = &rows[i].oldest});
+        assert_int_equal(version_check(w.s, "1.9.0", "colours", "/colour", &o),
+                         rows[i].status);
+        if (rows[i].status < 0) {
+            assert_string_equal(o.path, "/colour");
+            assert_non_null(strstr(o.err.text, "m2:5050 has version 1.8.3"));
+        }
+    }
     world_close(&w);
 }
 
@@ -147,22 +102,6 @@ static void an_app_does_not_become_a_pod(void **state)
     assert_refused_with(&w, world_put_forced(&w, make_app("/p", 1)), MU_E_EXISTS,
                         "A pod with id [/p] already exists.");
     world_close(&w);
-}
-
-/* An older master would read a pod as an app without a command. But it skips records
- * without `id`, so the record of a pod has `pod_id` instead. */
-static void the_record_of_a_pod_has_no_id_field_so_older_masters_skip_it(void **state)
-{
-    (void)state;
-    struct mu_buf text;
-    mu_buf_init(&text, MU_REGISTRY_VALUE_MAX);
-    struct mu_app *pod = make_pod("/p", 1);
-    const struct scheduler_record r = {.kind = SCHED_REC_APP, .app = pod};
-    scheduler_record_encode(&text, &r);
-    assert_non_null(strstr(mu_buf_str(&text), "\"pod_id\":\"/p\""));
-    assert_null(strstr(mu_buf_str(&text), "\"id\":"));
-    mu_buf_release(&text);
-    mu_app_unref(pod);
 }
 
 static void an_app_version_cannot_be_added_to_a_pod(void **state)
@@ -801,7 +740,6 @@ int main(void)
         cmocka_unit_test(a_new_feature_waits_until_all_masters_can_keep_it),
         cmocka_unit_test(pods_and_apps_have_views_of_their_own),
         cmocka_unit_test(an_app_does_not_become_a_pod),
-        cmocka_unit_test(the_record_of_a_pod_has_no_id_field_so_older_masters_skip_it),
         cmocka_unit_test(an_app_version_cannot_be_added_to_a_pod),
         cmocka_unit_test(wrong_definitions_are_refused),
         cmocka_unit_test(requests_about_pods_have_events_of_their_own),

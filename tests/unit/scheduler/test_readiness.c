@@ -769,26 +769,6 @@ static void a_crashing_client_does_not_let_a_fix_interrupt_a_migration(void **st
     close_scene();
 }
 
-static void a_checked_task_gets_no_more_checks_beside_an_older_master(void **state)
-{
-    (void)state;
-    open_scene(CHECK);
-    world_step(
-        w, &(struct scheduler_event){.type = SCHED_EV_TICK,
-                                     .oldest = &(struct oldest_master){"m", "0.5.0"}});
-    up(server("server"), NULL);
-    pass(20);
-    assert_true(is_served(MAIN));
-    assert_int_equal(w->set_checks, 0);
-    world_step(
-        w, &(struct scheduler_event){.type = SCHED_EV_TICK,
-                                     .oldest = &(struct oldest_master){"m", "0.6.0"}});
-    pass(10);
-    assert_int_not_equal(w->set_checks, 0);
-    assert_int_equal(view_app(w, "/a").healthy, 1);
-    close_scene();
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -811,7 +791,6 @@ int main(void)
         cmocka_unit_test(a_fix_replaces_a_release_that_is_not_ready),
         cmocka_unit_test(a_fix_replaces_a_release_that_fails_its_requests),
         cmocka_unit_test(a_fix_does_not_interrupt_a_migration),
-        cmocka_unit_test(a_checked_task_gets_no_more_checks_beside_an_older_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

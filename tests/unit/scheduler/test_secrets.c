@@ -567,15 +567,6 @@ static void a_value_that_cannot_be_kept_is_refused(void **state)
         world_run(&w);
         assert_int_equal(world_reply(&w, c)->status, is_old ? MU_E_INVALID : 0);
     }
-    const struct mu_command_request nothing = {.struct_size = sizeof(nothing)};
-    world_step(&w, &(struct scheduler_event){
-                       .type = SCHED_EV_COMMAND,
-                       .command = &nothing,
-                       .oldest = &(struct oldest_master){"m2:5050", "0.1.0"}});
-    assert_refusal_has(&w, set_now(&w, "db", "x"), MU_E_INVALID, "m2:5050");
-    uint64_t c = world_put(&w, user_of("/b", "db"));
-    world_run(&w);
-    assert_refusal_has(&w, c, MU_E_INVALID, "cannot keep stored secrets");
     w.cfg.has_remote_master = true;
     world_crash(&w);
     assert_refusal_has(&w, set_now(&w, "db", "x"), MU_E_INVALID, "--secrets_dir");

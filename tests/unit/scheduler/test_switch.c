@@ -601,13 +601,6 @@ static void backup_is_refused_where_nobody_would_keep_to_it(void **state)
     (void)state;
     struct world w;
     world_open(&w);
-    world_step(
-        &w, &(struct scheduler_event){.type = SCHED_EV_COMMAND,
-                                      .now = w.now,
-                                      .command = &(struct mu_command_request){0},
-                                      .oldest = &(struct oldest_master){"m", "0.2.0"}});
-    assert_says(world_reply(&w, world_put(&w, db(APP)))->text,
-                "cannot keep definitions with 'backup'");
     w.cfg.has_remote_master = true;
     w.cfg.role = "own";
     world_crash(&w);

@@ -43,8 +43,6 @@ static void subscribed_says_what_the_master_passes_on(void **state)
         uint32_t abilities;
     } rows[] = {
         {"1.11.1", "", 0},
-        {"0.1.0", "", MU_CAN_CHECK},
-        {"0.2.0", "", MU_CAN_CHECK | young},
         {"1.11.0", ",\"muster_abilities\":131073", MU_CAN_CHECK | MU_CAN_FILES},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

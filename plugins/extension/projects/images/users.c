@@ -9,7 +9,6 @@
 #include "containers/images/pins.h"
 #include "definitions/app_id.h"
 #include "kit/texts.h"
-#include "peers/older/masters.h"
 #include "releases/record.h"
 #include "rights/verdict.h"
 #include "rights/walls.h"
@@ -447,10 +446,8 @@ int prj_images_choose_for_job(void *prj,
     bool has_name =
         stored != NULL && plug_same_text(stored->task->image, given->task->image);
     const char *kept = has_name ? plug_image_at(stored->task, 0).digest : NULL;
-    if (plug_has_older_master(p->from.core, "0.6.0")) {
-        choice.digest = kept; /* that master could not resume a release with a digest */
-    } else if (has_name && !plug_same_text(choice.digest, kept) &&
-               !may_give_job(q->v, stored, choice.digest)) {
+    if (has_name && !plug_same_text(choice.digest, kept) &&
+        !may_give_job(q->v, stored, choice.digest)) {
         /* An administrator's job must not stop the deploys of the rest of the project. */
         choice.digest = kept;
         (void)mu_buf_puts(q->why, "The job keeps its image, because your role may not "

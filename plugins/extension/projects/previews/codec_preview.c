@@ -8,7 +8,6 @@
 #include "codec_records.h"
 #include "definitions/app_id.h"
 #include "kit/texts.h"
-#include "peers/older/masters.h"
 #include "previews/expiry.h"
 #include "services/traffic/site.h"
 
@@ -152,8 +151,6 @@ void prj_preview_put(struct prj *p,
             "The body needs 'lifetimeSeconds' from 1 to %d, and may have the lists "
             "'keep' and 'domains'. There are no other fields or parameters.",
             PLUG_PREVIEW_SECONDS_MAX);
-    } else if (plug_has_older_master(p->from.core, "0.5.0")) {
-        plug_refuse(p->host, x, 501, "Previews need version 0.5.0 on all masters.");
     } else if (j->reaping.is_requested || j->book.chore == PRJ_REMOVE_REST) {
         plug_reply(p->host, x, 409,
                    json_pack("{s:s, s:b}", "message",

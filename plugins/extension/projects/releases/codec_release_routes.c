@@ -4,7 +4,6 @@
 #include "codec_answers.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
-#include "peers/older/masters.h"
 #include "releases/booking.h"
 #include "releases/codec_record.h"
 #include "releases/codec_submission.h"
@@ -35,11 +34,7 @@ static void on_submit_release(void *arg,
         return;
     }
     const struct rel_usage usage = rel_usage_of(p, req->principal);
-    if (plug_has_older_master(p->from.core, "0.5.0")) {
-        plug_refuse(p->host, x, 501,
-                    "Release records need version 0.5.0 on all masters, so that each can "
-                    "resume them.");
-    } else if (usage.count >= UNFINISHED_MAX || usage.bytes >= MU_HTTP_BODY_MAX) {
+    if (usage.count >= UNFINISHED_MAX || usage.bytes >= MU_HTTP_BODY_MAX) {
         plug_refuse(p->host, x, 507,
                     "You have too many unfinished releases. Wait for their deployments, "
                     "or cancel them.");

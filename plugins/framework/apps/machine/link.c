@@ -139,7 +139,6 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
     s->hosts.early_version_ms = s->last_version_ms;
     s->hosts.is_complete = false;
     s->is_master_of_mesos = s->cfg.has_remote_master && m->abilities == 0;
-    s->master_lacks = m->abilities != 0 ? MU_ABILITIES & ~m->abilities : 0;
     if (strcmp(s->framework_id.s, m->framework_id.s) != 0) {
         if (!MU_ID_EMPTY(s->framework_id)) {
             emit_log(s, MU_ERROR, "the master changed the framework id: from=%s to=%s",

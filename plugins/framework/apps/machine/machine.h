@@ -74,10 +74,8 @@ struct scheduler {
     struct mu_framework_id framework_id;
     bool framework_stored;
     uint64_t subscriptions; /* since the machine was created */
-    /* What a remote master has said in the last SUBSCRIBED: whether it is one of Mesos,
-     * or which of enum mu_ability it lacks as an older master of Muster. */
+    /* What a remote master has said in the last SUBSCRIBED. */
     bool is_master_of_mesos;
-    uint32_t master_lacks;
     struct sched_roles roles;
     struct holdups *holdups; /* what queries remember of the master's views */
 

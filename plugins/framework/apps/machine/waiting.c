@@ -411,7 +411,6 @@ void waiting_put_launch(const struct scheduler *s,
 {
     /* Name only the first obstacle. Later obstacles do not matter yet. */
     uint64_t left = backoff_left(&a->launch.backoff, now_ms);
-    struct match_result unfit = {0};
     if (put_stopped_home(s, a, out)) {
         return;
     }
@@ -427,8 +426,6 @@ void waiting_put_launch(const struct scheduler *s,
         store_put_slow(s, now_ms, out);
     } else if (s->launches.paused_until_ms > now_ms) {
         (void)mu_buf_puts(out, "the registry could not store the last launch");
-    } else if (!match_master(a->launch.def, s->master_lacks, &unfit)) {
-        (void)mu_buf_puts(out, unfit.text);
     } else if (restore_awaited(s, a->id) != NULL) {
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
     } else if (put_own_hold(s, a, now_ms, out)) {

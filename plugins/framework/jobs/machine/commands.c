@@ -5,7 +5,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "apps/task_files.h"
 #include "launch/network.h"
 #include "machine/attempts.h"
 #include "machine/dependencies.h"
@@ -112,45 +111,7 @@ static bool check_network(struct request *q, const struct job *job)
     if (launch_network_check(l->network, old, job->task, &member, &err) < 0) {
         return refuse(q, MU_E_INVALID, "%s", err.text);
     }
-    if (job->task->borrows.count > 0 && (old == NULL || old->borrows.count == 0) &&
-        l->has_older_master != NULL && l->has_older_master(l->arg, "0.3.0")) {
-        q->path = "/run/borrows";
-        return refuse(
-            q, MU_E_INVALID,
-            "A master is too old to keep jobs with 'borrows'. Upgrade all masters "
-            "to version 0.3.0 or later first.");
-    }
-    if (plug_files_have_blob(&job->task->files, NULL) &&
-        (old == NULL || !plug_files_have_blob(&old->files, NULL)) &&
-        l->has_older_master != NULL && l->has_older_master(l->arg, "0.5.0")) {
-        q->path = "/run/files";
-        return refuse(q, MU_E_INVALID,
-                      "A master is too old to keep 'files' with 'blob'. Upgrade all "
-                      "masters to version 0.5.0 or later first.");
-    }
-    if (plug_files_have_layout(&job->task->files) &&
-        (old == NULL || !plug_files_have_layout(&old->files)) &&
-        l->has_older_master != NULL && l->has_older_master(l->arg, "0.4.0")) {
-        q->path = "/run/files";
-        return refuse(q, MU_E_INVALID,
-                      "A master is too old to keep 'files' with 'folder', 'link' or "
-                      "'owner'. Upgrade all masters to version 0.4.0 or later first.");
-    }
-    if (job->task->shared_networks.count > 0 &&
-        (old == NULL || old->shared_networks.count == 0) && l->has_older_master != NULL &&
-        l->has_older_master(l->arg, "0.4.0")) {
-        q->path = "/run/sharedNetworks";
-        return refuse(q, MU_E_INVALID,
-                      "A master is too old to keep jobs with 'sharedNetworks'. Upgrade "
-                      "all masters to version 0.4.0 or later first.");
-    }
-    bool joins = launch_network_admits(l->network, old, job->task) &&
-                 (old == NULL || !old->is_private);
-    return !joins || l->has_older_master == NULL ||
-           !l->has_older_master(l->arg, "0.3.0") ||
-           refuse(q, MU_E_INVALID,
-                  "A master is too old to keep jobs in the private network. Upgrade all "
-                  "masters to version 0.3.0 or later first.");
+    return true;
 }
 
 /* lib/definitions/jobs checks the members. This checks what the machine relies on. */

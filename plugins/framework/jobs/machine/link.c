@@ -65,7 +65,6 @@ void jobs_link_set(struct jobs_machine *m, bool is_connected)
 static void on_subscribed(struct jobs_machine *m, const struct mu_msg *msg)
 {
     m->link = JOBS_SUBSCRIBED;
-    m->master_lacks = msg->abilities != 0 ? MU_ABILITIES & ~msg->abilities : 0;
     mu_text_set(&m->link_error, NULL);
     /* Commits keep their order, so the id is stored before any attempt. */
     if (strcmp(m->framework_id.s, msg->framework_id.s) != 0) {

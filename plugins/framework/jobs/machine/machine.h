@@ -66,8 +66,6 @@ struct jobs_lookups {
                                const struct job **out_earlier);
     /* The bytes that the store needs for a definition. NULL: the size is not checked. */
     size_t (*stored_size)(void *arg, const struct job *job);
-    /* True if a master that could lead next is older than `version`. May be NULL. */
-    bool (*has_older_master)(void *arg, const char *version);
     /* As in struct mu_framework_core. Both may be NULL. */
     void (*explain_store)(void *arg, struct mu_buf *out);
     int (*query_master)(

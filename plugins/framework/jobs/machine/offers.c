@@ -75,29 +75,19 @@ static void set_like_label(const struct jobs_live *l, struct mu_pairs *labels)
 }
 
 /* See apps/app_of_task.h. */
-static void make_task_id(struct jobs_machine *m,
-                         const struct jobs_run *r,
-                         const struct mu_offer *o,
-                         struct mu_task_id *out)
+static void
+make_task_id(struct jobs_machine *m, const struct jobs_run *r, struct mu_task_id *out)
 {
-    /* Older processes would not apply the rules that name exactly this job. */
-    const struct jobs_lookups *l = &m->cfg.lookups;
-    bool names_run = o->version != NULL &&
-                     strverscmp(o->version, PLUG_RUN_IN_TASK_SINCE) >= 0 &&
-                     (l->has_older_master == NULL ||
-                      !l->has_older_master(l->arg, PLUG_RUN_IN_TASK_SINCE));
     char path[JOB_ID_MAX + 2];
     struct mu_uuid uuid;
     uint64_t first = mu_prng_next(&m->prng);
     mu_uuid_make(first, mu_prng_next(&m->prng), &uuid);
     uuid.s[PLUG_UUID_VERSION_AT] = PLUG_RUN_UUID_VERSION;
-    if (names_run) {
-        uuid.s[PLUG_UUID_VARIANT_AT] = PLUG_RUN_UUID_VARIANT;
-    }
+    uuid.s[PLUG_UUID_VARIANT_AT] = PLUG_RUN_UUID_VARIANT;
     job_path(r->entry->id, path);
     mu_auto_free char *name = app_id_safe_path(path);
-    (void)snprintf(out->s, sizeof(out->s), "%s.%s%s%s", name, names_run ? r->id : "",
-                   names_run ? "." : "", uuid.s); /* see JOB_ID_MAX */
+    (void)snprintf(out->s, sizeof(out->s), "%s.%s.%s", name, r->id,
+                   uuid.s); /* see JOB_ID_MAX */
 }
 
 static const struct mu_task_info *build_task(const struct jobs_machine *m,
@@ -140,24 +130,6 @@ static bool is_in_maintenance(const struct jobs_machine *m, const struct mu_offe
             (uint64_t)(m->now.wall_ms - start_ms) < u->duration_ns / NS_PER_MS);
 }
 
-/* Return what the offer's agent cannot do for the run, or NULL. */
-static const char *agent_obstacle(const struct jobs_machine *m,
-                                  const struct jobs_live *l,
-                                  const struct mu_offer *o)
-{
-    if (is_in_maintenance(m, o)) {
-        return "is in maintenance";
-    }
-    if (l->launch.volumes.count > 0 && (o->abilities & MU_CAN_LEND) == 0) {
-        return "needs an upgrade, because its agent cannot share volumes";
-    }
-    if (l->def->time_limit_ms > 0 &&
-        (o->abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == 0) {
-        return "needs an upgrade, because its agent cannot enforce a time limit";
-    }
-    return NULL;
-}
-
 static void note_active(void *arg, const void *row)
 {
     *(bool *)arg = ((const struct mu_agent_row *)row)->active;
@@ -196,9 +168,9 @@ static bool fits(struct jobs_machine *m,
         strcmp(l->launch.agent_id.s, o->offer->agent_id.s) != 0) {
         return false;
     }
-    const char *obstacle = agent_obstacle(m, l, o->offer);
-    if (obstacle != NULL) {
-        (void)snprintf(n->refusal, sizeof(n->refusal), "%.100s %s", o->host, obstacle);
+    if (is_in_maintenance(m, o->offer)) {
+        (void)snprintf(n->refusal, sizeof(n->refusal), "%.100s is in maintenance",
+                       o->host);
         return false;
     }
     struct match_request request = match_request_for(l->launch.app, o->offer);
@@ -208,9 +180,7 @@ static bool fits(struct jobs_machine *m,
     request.is_tied = !MU_ID_EMPTY(l->launch.agent_id);
     request.query_master = m->cfg.lookups.query_master;
     request.query_arg = m->cfg.lookups.arg;
-    if (match_master(request.app, m->master_lacks, out)) {
-        match_offer(&request, &m->prng, out);
-    }
+    match_offer(&request, &m->prng, out);
     if (!out->matched) {
         note_refusal(n, &request, out);
         o->has_yielded = o->has_yielded || out->yields;
@@ -232,7 +202,7 @@ static void give_offer(struct jobs_machine *m,
         o->accept->offer_id = o->offer->id;
         o->accept->revives = m->revives;
     }
-    make_task_id(m, r, o->offer, &id);
+    make_task_id(m, r, &id);
     jobs_store_cut(m);
     jobs_attempt_begin(m, r, &id, o->offer);
     const struct mu_task_info *t = build_task(m, r, o, &id, match);

@@ -166,7 +166,6 @@ struct jobs_machine {
 
     uint32_t link; /* enum jobs_link */
     struct mu_framework_id framework_id;
-    uint32_t master_lacks;  /* enum mu_ability */
     char *link_error;       /* why the master has refused the subscription */
     struct mu_msg question; /* the RECONCILE that this step collects */
     /* When the master is next asked for all tasks, and the pause after that. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "apps/compose_service.h"
-#include "base/alloc.h"
 #include "containers/images/pins.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
@@ -23,20 +22,6 @@ static bool has_only_tag(const struct plug_image *image)
     return image->name != NULL && strchr(image->name, '@') == NULL;
 }
 
-/* Return the reason why this cluster cannot pin images, or NULL. The caller frees it. */
-static char *find_obstacle(const struct scheduler *s)
-{
-    const struct oldest_master *m = &s->commands.oldest;
-    if (s->cfg.has_remote_master) {
-        return mu_xstrdup("This app scheduler runs apart from the master, so it cannot "
-                          "ask an agent for the digest.");
-    }
-    return m->version[0] != '\0' && strverscmp(m->version, "0.3.0") < 0
-               ? mu_xasprintf("The master %s had version %s, which cannot keep digests.",
-                              m->name, m->version)
-               : NULL;
-}
-
 void digests_renew(const struct scheduler *s, struct mu_app *app)
 {
     mu_pairs_release(&app->image_digests);
@@ -44,14 +29,15 @@ void digests_renew(const struct scheduler *s, struct mu_app *app)
     if (!wants_digests(app)) {
         return;
     }
-    mu_auto_free char *obstacle = find_obstacle(s);
     for (size_t i = 0; i < plug_image_count(app); i++) {
         const struct plug_image image = plug_image_at(app, i);
         if (!has_only_tag(&image)) {
             continue;
         }
-        if (obstacle != NULL) {
-            mu_pairs_add(&app->image_warnings, image.part, obstacle);
+        if (s->cfg.has_remote_master) {
+            mu_pairs_add(&app->image_warnings, image.part,
+                         "This app scheduler runs apart from the master, so it cannot "
+                         "ask an agent for the digest.");
         } else {
             mu_pairs_add(&app->image_digests, image.part, MU_DIGEST_PENDING);
         }
@@ -109,8 +95,7 @@ void digests_choose(const struct scheduler *s,
                     struct mu_app *app)
 {
     if (given->image_choice == MU_IMAGE_GIVEN) {
-        mu_auto_free char *obstacle = find_obstacle(s);
-        if (obstacle != NULL) {
+        if (s->cfg.has_remote_master) {
             digests_renew(s, app); /* the version gets the warning */
         }
         return;

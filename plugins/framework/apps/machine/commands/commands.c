@@ -234,7 +234,7 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     }
     c->accepted_hazards = r->accepted_hazards;
     c->scale = r->scale;
-    c->wipe = MU_HAS(struct mu_command_request, r, wipe) && r->wipe;
+    c->wipe = r->wipe;
     c->create_only = r->create_only;
     c->hold_ms = r->hold_ms;
     c->quiet = r->quiet;

@@ -11,7 +11,6 @@
 #include "machine/commands/proposal.h"
 #include "machine/commands/role_check.h"
 #include "machine/commands/tree_check.h"
-#include "machine/commands/version_check.h"
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
@@ -300,9 +299,6 @@ static int propose_quota(const struct scheduler *s, struct proposal *p, struct o
     }
     if (!had_quota && !group_quota_is_set(&m.quota)) {
         return mu_fail(&o->err, MU_E_NOT_FOUND, "%.100s has no quota.", group);
-    }
-    if (!had_quota && version_check(s, "0.5.0", "quotas of groups", "/", o) < 0) {
-        return MU_E_CONFLICT;
     }
     m.name = mu_xstrdup(group);
     const struct sched_mark *old = mu_omap_get(&s->groups, group);

@@ -36,6 +36,7 @@
 #include "machine/guards/guards.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
+#include "machine/secrets/pins.h"
 #include "machine/secrets/setting.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
@@ -118,7 +119,7 @@ static void add_versions(const struct scheduler *s, struct proposal *p, struct o
     for (size_t i = first; i < c->apps.count && o->status == 0; i++) {
         /* The version comes from another cluster, and gets the present values. */
         struct mu_app *version = mu_app_clone(c->apps.v[i]);
-        o->status = secrets_settle_app(s, a->def, version, o);
+        o->status = pins_choose(s, a->def, version, &o->err);
         MU_VEC_PUSH(&p->older, version);
         MU_VEC_PUSH(&p->results, mu_app_ref(version));
     }

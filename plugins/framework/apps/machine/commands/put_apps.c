@@ -23,7 +23,6 @@
 #include "machine/commands/proposal.h"
 #include "machine/commands/resident_check.h"
 #include "machine/commands/role_check.h"
-#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
@@ -31,7 +30,6 @@
 #include "machine/releases/probation.h"
 #include "machine/releases/runs.h"
 #include "machine/secrets/pins.h"
-#include "machine/secrets/setting.h"
 
 /* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
  * a new app. */
@@ -312,13 +310,12 @@ static int put_app(struct scheduler *s,
     mu_app_set_compose(app, plug_compose_admit(app, old));
     settle_owners(s, old, app);
     app->is_private = launch_network_admits(s->cfg.network, old, given);
-    rc = version_check_app(s, old, app, o);
     /* Choose the service ports before the comparison. Otherwise an app that lets Muster
      * choose its ports would look changed in every request. */
-    rc = rc == 0 ? service_ports_assign(s, app, old, ports, &o->err) : rc;
+    rc = service_ports_assign(s, app, old, ports, &o->err);
     o->limit = rc == MU_E_LIMIT ? MU_LIMIT_SERVICE_PORTS : MU_LIMIT_OTHER;
     rc = rc == 0 ? role_settle_app(s, p, old, app, o) : rc;
-    rc = rc == 0 ? secrets_settle_app(s, old, app, o) : rc;
+    rc = rc == 0 ? pins_choose(s, old, app, &o->err) : rc;
     if (p->command->dry_run) {
         pins_imagine(given, &app);
     }

@@ -13,7 +13,6 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/commands/borrow_check.h"
-#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/homes/fit.h"
 #include "machine/homes/homes.h"
@@ -141,15 +140,6 @@ static const struct mu_app *previous_def(const struct scheduler *s, const char *
                                               : NULL;
 }
 
-static bool has_same_names(const struct mu_app *old, const struct mu_app *app)
-{
-    bool same = old->disk_count == app->disk_count;
-    for (size_t i = 0; same && i < app->disk_count; i++) {
-        same = plug_disk_at(old, app->disks[i].container_path) != NULL;
-    }
-    return same;
-}
-
 static int check_homes(const struct scheduler *s,
                        const struct mu_app *old,
                        const struct mu_app *app,
@@ -170,10 +160,6 @@ static int check_homes(const struct scheduler *s,
             continue;
         }
         rc = check_home(h, old, app, is_rollback, &o->err);
-        if (rc == 0 && !has_same_names(old, app)) {
-            rc = version_check(s, "0.3.0", "apps with data that add or drop a volume",
-                               o->path, o);
-        }
     }
     return rc;
 }
@@ -232,8 +218,8 @@ static int propose_deletion(const struct scheduler *s,
                             struct outcome *o)
 {
     const struct mu_app *def = app_definition(s, h->app_id);
-    /* A task of an older master mounts dropped volumes too, but the master does not offer
-     * those, so they are not destroyed. */
+    /* A task that a release before 0.3.0 has started mounts dropped volumes too, but the
+     * master does not offer those, so they are not destroyed. */
     if (def == NULL || plug_disk_at(def, path) != NULL ||
         plug_disk_at(previous_def(s, h->app_id), path) != NULL ||
         (h->task != NULL &&

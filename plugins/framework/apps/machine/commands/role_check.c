@@ -7,7 +7,6 @@
 #include "domain/role.h"
 #include "domain/texts.h"
 #include "machine/apps/same_task.h"
-#include "machine/commands/version_check.h"
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
@@ -65,7 +64,6 @@ static int check_other_role(const struct scheduler *s,
             role);
     }
     int rc = mu_role_check(role, &o->err);
-    rc = rc == 0 ? version_check(s, "0.2.0", "the roles of groups", path, o) : rc;
     o->path = rc == 0 ? NULL : path;
     return rc;
 }

@@ -3,7 +3,11 @@
  * Masters are upgraded one by one, and any of them may lead next. A master that does not
  * know a member of a definition would start tasks without that member, and drop it at the
  * next change. Each master names its version in the election, so a feature can wait for
- * the version that has brought it. A master that is not running is not considered. */
+ * the version that has brought it. A master that is not running is not considered.
+ *
+ * Masters are at most one minor version apart, so a caller names only the version in
+ * development, and each release deletes the callers. Check a field of a definition only
+ * if the stored version lacks it, so that an app that has it can still be changed. */
 #ifndef MU_APPS_MACHINE_COMMANDS_VERSION_CHECK_H
 #define MU_APPS_MACHINE_COMMANDS_VERSION_CHECK_H
 
@@ -16,11 +20,5 @@ MU_NODISCARD int version_check(const struct scheduler *s,
                                const char *feature,
                                const char *path,
                                struct outcome *o);
-/* Check each feature that `app` uses and `old` does not. So an app that has a feature
- * already can be scaled and changed after an older master has joined. old may be NULL. */
-MU_NODISCARD int version_check_app(const struct scheduler *s,
-                                   const struct mu_app *old,
-                                   const struct mu_app *app,
-                                   struct outcome *o);
 
 #endif

@@ -94,11 +94,8 @@ static bool can_run_on(const struct scheduler *s,
         }
     }
     MU_AUTO_BUF(unused, 0);
-    const struct match_request files = {
-        .app = def, .place = place, .version = h->all.version};
     return (has_home_on(s, def, h) ? slots_could_run(s, h, def)
                                    : slots_can_run(s, h, def)) &&
-           match_file_layout(&files, &(struct match_result){0}) &&
            !launch_network_bars(s->cfg.network, def, h->all.agent_id.s, &unused);
 }
 

@@ -90,15 +90,13 @@ choose_resolver(const struct scheduler *s, const struct sched_app *a, uint32_t f
         const struct known_host *h = e->value;
         bool is_own = mu_omap_get(&own, e->key) != NULL;
         bool can_fetch = (h->all.abilities & MU_CAN_PREPARE) != 0;
-        bool is_new = h->all.version != NULL && strverscmp(h->all.version, "0.3.0") >= 0;
         bool is_second_try = bad != NULL && can_fetch && strcmp(bad, e->key) != 0;
         /* Only an engine also finds an image that exists in no registry. */
         bool sees_all = a->def->container_type != MU_CONTAINER_DOCKER ||
                         plug_has_engine(h->all.runtimes);
         uint64_t rank = (uint64_t)is_second_try << 63 | (uint64_t)sees_all << 62 |
                         (uint64_t)is_own << 61 | (uint64_t)can_fetch << 60 |
-                        (uint64_t)is_new << 59 |
-                        mu_hash64(seed, e->key, strlen(e->key)) >> 5;
+                        mu_hash64(seed, e->key, strlen(e->key)) >> 4;
         if (rank >= best && (is_own || !needs_own) && ahead_can_use(s, h, a->def)) {
             best = rank;
             found = h;

@@ -48,14 +48,9 @@ judge_proposal(const struct scheduler *s, struct proposal *p, struct outcome *o)
     if (c->force && !c->keeps_guards) {
         return 0;
     }
-    uint32_t accepted = c->accepted_hazards;
-    if ((accepted & MU_HAZARD_UNMOUNTED_VOLUME) != 0) {
-        /* Before ABI 0.13, this kind stood for the other two. */
-        accepted |= MU_HAZARD_SPLIT_DATA | MU_HAZARD_REPLACED_FOLDER;
-    }
     for (size_t i = 0; i < p->hazards.count; i++) {
         const struct mu_hazard *h = &p->hazards.v[i];
-        if (h->needs_force && (accepted & h->kind) == 0) {
+        if (h->needs_force && (c->accepted_hazards & h->kind) == 0) {
             return refuse_hazard(p, h, o);
         }
     }

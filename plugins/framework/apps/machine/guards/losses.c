@@ -45,7 +45,7 @@ static void add_anonymous_loss(struct proposal *p,
     mu_auto_free char *advice = mu_xasprintf(
         " Save it with 'muster compose cp', and give the volume a name. If it holds "
         "nothing to keep, give the service 'x-muster: {mounts: {%s: temporary}}', and "
-        "deploy its file with a CLI of 0.5.0 or later.",
+        "deploy its file again.",
         m->target);
     mu_auto_free char *text = mu_xasprintf(
         "This change destroys the data of %s in %s, which is an anonymous volume.%s",

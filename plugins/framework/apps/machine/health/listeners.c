@@ -17,10 +17,7 @@
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
 
-enum {
-    TAKEOVER_PATIENCE_MS = 600 * 1000, /* see port_patience_ms() */
-    OLD_MASTER_AGAIN_MS = 5000
-};
+enum { TAKEOVER_PATIENCE_MS = 600 * 1000 }; /* see port_patience_ms() */
 
 /* ---- which instances ---- */
 
@@ -31,24 +28,16 @@ static bool is_private_service(const struct mu_app *def)
            plug_is_compose_service(def);
 }
 
-static bool has_watched_ports(const struct sched_task *t)
+static bool has_watched_ports(const struct scheduler *s, const struct sched_task *t)
 {
     if (t->def->checks.count == 0) {
         return is_private_service(t->def);
     }
     /* The ports of a shared network may belong to a service that waits for the health of
      * this one. Without its version, the task's own checks are not known. */
-    return is_private_service(t->def) && t->def->version_ms == t->version_ms &&
+    return !s->cfg.has_remote_master && is_private_service(t->def) &&
+           t->def->version_ms == t->version_ms &&
            plug_option_find(&t->def->parameters, " share-network ") == NULL;
-}
-
-/* An older leader ignores the health of a task that has additional checks. */
-static bool awaits_newer_masters(const struct scheduler *s, const struct sched_task *t)
-{
-    const char *oldest = s->commands.oldest.version;
-    return t->def->checks.count > 0 &&
-           (s->cfg.has_remote_master ||
-            (oldest[0] != '\0' && strverscmp(oldest, "0.6.0") < 0));
 }
 
 /* A change of `expose` restarts nothing, so the task's own version may be outdated. */
@@ -368,32 +357,25 @@ struct verdict listeners_verdict(const struct sched_task *t)
 void listeners_begin(const struct scheduler *s, struct sched_task *t)
 {
     static const struct port_set none;
-    if (has_watched_ports(t) && !awaits_newer_masters(s, t) &&
+    if (has_watched_ports(s, t) &&
         (baseline_former_ports(t->app)->count > 0 ||
          readiness_closed_domain(exposing_version(t), &none) != 0)) {
         task_edit_rare(t)->listeners.state = LISTENERS_AWAITED;
     }
 }
 
-/* Returns when to look again. */
-static uint64_t watch_ports(struct scheduler *s, struct sched_app *a)
+static void watch_ports(struct scheduler *s, struct sched_app *a)
 {
-    uint64_t again_ms = MU_NEVER_MS;
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         const struct task_listeners *l = &task_rare(t)->listeners;
         bool is_bound = l->watch.is_begun || l->state != LISTENERS_READY;
-        if (!keeps_running(t) || !(is_bound || has_watched_ports(t))) {
-            continue;
-        }
-        if (!is_bound && awaits_newer_masters(s, t)) {
-            again_ms = later_ms(s->now.mono_ms, OLD_MASTER_AGAIN_MS);
+        if (!keeps_running(t) || !(is_bound || has_watched_ports(s, t))) {
             continue;
         }
         port_watch_begin(t, exposing_version(t));
         note_listening(s, t);
     }
-    return again_ms;
 }
 
 void listeners_settle(struct scheduler *s, struct sched_app *a)
@@ -401,7 +383,8 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
     if (!is_private_service(a->def)) {
         return;
     }
-    uint64_t again_ms = watch_ports(s, a);
+    watch_ports(s, a);
+    uint64_t again_ms = MU_NEVER_MS;
     const struct servers others = count_servers(a);
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {

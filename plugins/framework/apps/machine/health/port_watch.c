@@ -96,8 +96,7 @@ static void send_port_checks(struct scheduler *s, const struct sched_task *t)
 uint64_t port_watch_ask(struct scheduler *s, struct sched_task *t, bool insists)
 {
     struct port_watch *w = &task_edit_rare(t)->listeners.watch;
-    /* An agent reports a failed listing only once, and the report can get lost. An agent
-     * of version 0.4.0 does the same with an open port. */
+    /* An agent reports a failed listing only once, and the report can get lost. */
     if (w->is_reported && w->listing != LISTING_AWAITED && !insists) {
         return MU_NEVER_MS;
     }
@@ -175,7 +174,6 @@ struct mu_check_results port_watch_take(struct scheduler *s,
         for (size_t i = 0; i < w->probed.count; i++) {
             const struct mu_check_result *r = &all->v[own_count + 1 + i];
             w->probed.v[i].is_known = r->is_known;
-            /* An agent of version 0.4.0 continues the check after its first success. */
             w->probed.v[i].is_open = r->first_success_ms != 0;
         }
         w->is_reported = true;

@@ -357,7 +357,7 @@ static void fit_volume(struct fitting *f, const struct mu_persistent_volume *v)
     }
     const char *obstacle =
         strstr(r->role, " mount=") != NULL ? "has a whole disk, so it cannot grow"
-        : !f->in->can_grow ? "cannot grow, because the agent has an older version"
+        : !f->in->can_grow ? "cannot grow, because the agent does not support that"
                            : NULL;
     if (obstacle != NULL) {
         (void)snprintf(f->out->why, sizeof(f->out->why), "the volume '%.80s' %s",

@@ -21,8 +21,6 @@
 
 /* Both sides forget a rehearsal that nobody has asked about for this long. */
 #define REHEARSAL_KEEP_MS 10000u
-/* An older agent would pull the image, for which the task may lack the login. */
-#define REHEARSAL_SINCE "0.4.0"
 
 /* ---- the tasks ---- */
 
@@ -177,7 +175,9 @@ int rehearsal_ask(struct scheduler *s,
                   const struct known_host *host,
                   struct mu_buf *why)
 {
-    if (host->all.version == NULL || strverscmp(host->all.version, REHEARSAL_SINCE) < 0) {
+    /* The version is unknown behind a remote master, which cannot pass the question on.
+     */
+    if (host->all.version == NULL) {
         return 0;
     }
     if (!rehearsal_is_open(s, h, host)) {

@@ -29,7 +29,7 @@ bool restore_fits(const struct scheduler *s,
                   const struct sched_home *h,
                   const struct mu_offer *o)
 {
-    /* An agent that has gone back to an older version would create empty volumes. */
+    /* An agent without MU_CAN_RESTORE would create empty volumes. */
     return (h->is_wanted || h->is_switched) && h->state == HOME_ASKED &&
            !h->is_being_given_up && strcmp(o->agent_id.s, h->agent_id.s) == 0 &&
            roles_fit_home(s, h, o) && (o->abilities & MU_CAN_RESTORE) != 0 &&

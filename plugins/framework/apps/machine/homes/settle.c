@@ -453,7 +453,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
             if (h->keeps_data && !h->is_clearing && (o->abilities & MU_CAN_KEEP) == 0) {
                 emit_log(s, MU_WARN,
                          "the data of persistent volumes is not kept, because that needs "
-                         "the app scheduler of a Muster master and an up-to-date agent "
+                         "the app scheduler of a Muster master and an agent "
                          "with --volume_retention: app=%s host=%s",
                          h->app_id, h->host);
             }

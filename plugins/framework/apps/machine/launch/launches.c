@@ -156,8 +156,7 @@ static void send_accept(struct scheduler *s, struct launch *l)
     for (size_t i = 0; i < l->changes.count; i++) {
         mu_msg_add_operation(&m, &l->changes.v[i]);
     }
-    /* Masters of older versions know only the short form of ACCEPT, which lists tasks.
-     * That form cannot express task groups or volumes. */
+    /* The short form of ACCEPT lists tasks. It cannot express task groups or volumes. */
     bool is_short = !has_groups(l) && l->homes.count == 0 && l->changes.count == 0;
     for (size_t i = 0; i < l->items.count; i++) {
         const struct launch_item *item = &l->items.v[i];

@@ -509,7 +509,7 @@ compare_offer(struct round *r, size_t offer, struct candidate *c, struct compare
     prepare_match(r->s, c);
     const struct match_request in = request_of(r->s, c, o);
     struct match_result *m = &out->match;
-    if (!match_master(e->def, r->s->master_lacks, m) || !match_lenders(r->s, &in, m)) {
+    if (!match_lenders(r->s, &in, m)) {
         /* m has the reason. */
     } else if (partners_are_needed(e->def) &&
                partners_find(r->s, e->def, in.agent_id) == NULL) {

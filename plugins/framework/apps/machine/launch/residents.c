@@ -278,8 +278,7 @@ enum resident_answer resident_match(struct scheduler *s,
      */
     struct match_request tied = *in;
     tied.is_tied = true;
-    if (!match_kind(&tied, out) || !match_file_layout(in, out) ||
-        !match_network(in, out)) {
+    if (!match_kind(&tied, out) || !match_network(in, out)) {
         return RESIDENT_REFUSED;
     }
     const struct sched_home *waiting = NULL;

@@ -7,7 +7,6 @@
 #include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
 #include "machine/secrets/pins.h"
@@ -16,22 +15,6 @@
 
 #define USERS_TEXT_MAX 150u /* the rest of the refusal must fit into an error */
 #define SWEPT_MAX 1000u     /* values in one commit */
-
-static int check_masters_keep_secrets(const struct scheduler *s, struct outcome *o)
-{
-    return version_check(s, "0.2.0", "stored secrets", "/secrets", o);
-}
-
-int secrets_settle_app(const struct scheduler *s,
-                       const struct mu_app *old,
-                       struct mu_app *app,
-                       struct outcome *o)
-{
-    int rc = pins_choose(s, old, app, &o->err);
-    bool is_first = app->secret_versions.count > 0 &&
-                    (old == NULL || old->secret_versions.count == 0);
-    return rc == 0 && is_first ? check_masters_keep_secrets(s, o) : rc;
-}
 
 static int refuse_missing_secret(const char *name, struct outcome *o)
 {
@@ -171,11 +154,6 @@ void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome
         o->status = refuse_missing_secret(name.s, o);
     } else if (sealed[0] != '\0') {
         o->status = check_new_value(s, secret == NULL, strlen(sealed), o);
-    }
-    o->status = o->status == 0 ? check_masters_keep_secrets(s, o) : o->status;
-    /* An older leader would take a staged value for the current one. */
-    if (o->status == 0 && c->type == MU_CMD_SECRET_STAGE) {
-        o->status = version_check(s, "0.5.0", "staged secrets", "/secrets", o);
     }
     if (o->status != 0) {
         return;

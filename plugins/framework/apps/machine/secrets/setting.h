@@ -21,11 +21,6 @@ void secrets_propose_select(const struct scheduler *s,
                             struct outcome *o);
 /* Without an id, the command removes the old values that nothing pins. */
 void secrets_propose_delete(struct scheduler *s, struct proposal *p, struct outcome *o);
-/* Choose the pins of a definition that a command brings. See pins_choose(). */
-MU_NODISCARD int secrets_settle_app(const struct scheduler *s,
-                                    const struct mu_app *old,
-                                    struct mu_app *app,
-                                    struct outcome *o);
 void secrets_record_proposal(const struct proposal *p, struct record_list *out);
 void secrets_apply(struct scheduler *s, const struct proposal *p);
 /* Return true if the caller must queue the command that removes old values. */
