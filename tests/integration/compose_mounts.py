@@ -243,11 +243,6 @@ def no_entry_of_files_leads_to_the_host():
             check(status(*bad) in (400, 422), "the entries are refused", bad)
         good = [{**folder, "owner": "1:2"}, {"path": "/d/a", "text": "", "owner": "3:4"}, link, {"path": "/e", "text": ""}]
         check(status(*good) == 201 and c.get("/v2/apps/a?embed=app.muster")["app"]["files"] == good, "the entries come back")
-        c.wait_quiet()
-        older = {"id": "/a", "cmd": "true", "instances": 0, "labels": {"MUSTER_COMPOSE_PRIVATE": "true"}}
-        for sent, kept in ({"path": "/d/a", "text": "2"}, [good[0], {**good[1], "text": "2"}, link]), (good[3], good[3:]):
-            c.accepted("POST", "/muster/apply?force=true", {"definitions": [{**older, "files": [sent]}]})
-            check(c.get("/v2/apps/a?embed=app.muster")["app"]["files"] == kept, "the command of 0.3.0 changes only contents and mounts", sent)
 
 
 if __name__ == "__main__":
