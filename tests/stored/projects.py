@@ -26,9 +26,12 @@ PROJECTS = {"shop": {"web": {**SERVICE, "ports": ["8600:80"], "volumes": ["./sit
 KEPT = {"master": ["replicated_log/*.log"],
         "agent": ["meta/*", "volumes/**/*", "replaced-files/**/*", "floating/plan.json", "traffic/private/key", "traffic/private/blocks"],
         "host/config": ["secure/*.json", "secure/hosts.jsonl", "secure/secrets.key"]}
+KEPT_PATHS = [f"{name}/{pattern}" for name, patterns in KEPT.items() for pattern in patterns]
 
 
 class Site:
+    agent_flags = [f"--docker_socket={cluster.DOCKER_SOCKET}"]
+
     def __init__(self):
         prepare_host()
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="muster-projects-"))
@@ -47,13 +50,14 @@ class Site:
         self.stop()
         if kind:
             secure.print_logs(self.dir)
+        cluster.kill(cluster.processes_with("MESOS_SANDBOX="))  # with-dockerd shows only the processes of this test
         cluster.remove_cgroups(self.dir.name)
         call("umount", "--lazy", "/srv")
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def start(self, role):
         flags = {"master": ["--quorum=1", "--registry=replicated_log", "--ip=127.0.0.1", "--hostname=localhost"],
-                 "agent": ["--master=127.0.0.1:5050", f"--ip={HOST}", "--hostname=old-agent", f"--cgroups_root={self.dir.name}", f"--docker_socket={cluster.DOCKER_SOCKET}",
+                 "agent": ["--master=127.0.0.1:5050", f"--ip={HOST}", "--hostname=old-agent", f"--cgroups_root={self.dir.name}", *self.agent_flags,
                            "--resources=cpus:4;mem:4096;disk:20000;ports:[31000-31099]"]}[role]
         saved = [f"--{line}" for line in (self.dir / f"host/config/{role}.conf").read_text().splitlines() if line[:1].islower()]
         self.processes.append(cluster.Process([role, *saved, *flags, f"--work_dir=/srv/{role}"], self.host.dir / f"{role}.log").start())
