@@ -15,8 +15,7 @@ mu_agent = static_library('mu_agent', agent_sources, kwargs: core_kwargs, link_w
 runtime_deps = [loaded_deps, dep_build_id, dep_uv, dep_zlib, dep_http_wire, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
 mu_runtime = static_library('mu_runtime', runtime_sources, empty_plugin_table, objects: mu_modes.extract_all_objects(recursive: false), include_directories: [inc_public, inc_core],
     pic: true, gnu_symbol_visibility: 'hidden',
-    c_args: ['-DMUSTER_LOCKED_FILES="@0@"'.format(locked_files),
-        '-DMUSTER_HAS_V1="@0@"'.format(has_v1)],
+    c_args: '-DMUSTER_HAS_V1="@0@"'.format(has_v1),
     link_with: [mu_election, mu_master, mu_agent, mu_gzip, mu_probe, mu_store, mu_join, mu_zk_url, plug_common], dependencies: runtime_deps)
 
 # The daemon is build/core/muster. It has the name of the command line, which replaces itself with the daemon.

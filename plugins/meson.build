@@ -25,13 +25,11 @@ plugin_parts = {}
 static_plugin_libs = []
 static_declarations = ''
 static_entries = ''
-locked_files = ' ' # for the loader, whether they are built or not
 embed_openapi = find_program('../scripts/embed-openapi')
 install_data('../scripts/embed-openapi', install_dir: examplesdir)
 foreach name, p : plugin_list
     plugin_args = ['-DMU_PLUGIN_VERSION="@0@"'.format(meson.project_version())]
     is_locked = p.get('locked', false)
-    locked_files += is_locked ? name + '.so ' : ''
     plugin_deps = [p['deps'], is_locked ? dep_locked : []]
     kind = name.split('_')[0]
     openapi = ('/' + name).replace('/' + kind + '_', kind + '/') / 'openapi.json'

@@ -20,14 +20,6 @@ const struct plugin_defaults plugin_defaults = {
     .native = "mesos",
     .native_alias = "native",
     .placed = {{"replicated_log", "work_dir"}, {"zk", "zk"}},
-    .older =
-        {
-            {MU_KIND_ELECTION, .name = "in_memory", .traits = MU_TRAIT_ALONE},
-            {MU_KIND_ELECTION, .name = "zk", .address_flag = "zk"},
-            {MU_KIND_REGISTRY, .name = "replicated_log", .peers_flag = "log_peers"},
-            {MU_KIND_CONTAINERIZER, .name = "docker", .traits = MU_TRAIT_ONE_TYPE},
-            {MU_KIND_CONTAINERIZER, .name = "mesos", .traits = MU_TRAIT_CONFINES},
-        },
 };
 
 const char *defaults_registry_name(const char *given)

@@ -19,14 +19,6 @@ struct default_service {
     const char *election, *registry; /* the plugins that such a URL chooses */
 };
 
-/* What a plugin of Muster declares, for its files from before ABI 0.11. */
-struct older_plugin {
-    uint32_t kind, traits;
-    const char *name;
-    const char *address_flag;
-    const char *peers_flag; /* only of a registry that counts its replicas by --quorum */
-};
-
 struct plugin_defaults {
     struct default_service service;
     const char *lone_election;
@@ -38,7 +30,6 @@ struct plugin_defaults {
     struct {
         const char *name, *flag;
     } placed[2];
-    struct older_plugin older[5];
 };
 
 extern const struct plugin_defaults plugin_defaults;

@@ -401,8 +401,7 @@ static void host_metrics_each(const struct mu_host *h, mu_metric_cb cb, void *ar
     metric_table_list(&host->metrics, cb, arg);
 }
 
-/* A plugin that was built before ABI 0.9 cannot set is_vital, and neither can a caller of
- * http_route(). For them, these patterns are vital. */
+/* A caller of http_route() cannot set is_vital. For it, these patterns are vital. */
 static bool is_vital_pattern(const char *pattern)
 {
     static const char *const patterns[] = {
@@ -423,15 +422,6 @@ static int host_http_serve(const struct mu_host *h,
     if (host->server == NULL) {
         return mu_fail(err, -ENOTSUP, "no HTTP listener '%s' for '%s'", route->listener,
                        route->pattern);
-    }
-    struct mu_http_route now = {0};
-    if (!MU_HAS(struct mu_http_route, route, is_vital)) {
-        memcpy(&now, route, offsetof(struct mu_http_route, takes_large_bodies));
-        now.struct_size = sizeof(now);
-        /* Such a plugin cannot ask for large bodies either, and may rely on them. */
-        now.takes_large_bodies = now.action == MU_ACTION_OPEN;
-        now.is_vital = is_vital_pattern(now.pattern);
-        route = &now;
     }
     return http_server_serve(host->server, route, err);
 }
@@ -507,11 +497,7 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* The struct of an older plugin is shorter. The members that it lacks are 0. */
-    struct mu_http_ask as_member = {0};
-    memcpy(&as_member, ask,
-           ask->struct_size < sizeof(as_member) ? ask->struct_size : sizeof(as_member));
-    as_member.struct_size = sizeof(as_member);
+    struct mu_http_ask as_member = *ask;
     as_member.headers = headers;
     as_member.header_count = ask->header_count + 1;
     int status = http_client_request(host->client, &as_member, out_call, err);
@@ -543,9 +529,8 @@ static int host_http_request(const struct mu_host *h,
             return status;
         }
     }
-    bool is_member = MU_HAS(struct mu_http_ask, ask, bits) &&
-                     (ask->bits & MU_HTTP_AS_MEMBER) != 0 &&
-                     host->access.authorization != NULL;
+    bool is_member =
+        (ask->bits & MU_HTTP_AS_MEMBER) != 0 && host->access.authorization != NULL;
     return is_member ? request_as_member(host, ask, out_call, err)
                      : http_client_request(host->client, ask, out_call, err);
 }
@@ -671,7 +656,7 @@ static void each_problem_for(void *instance, const struct mu_problem_reader *rea
     for (size_t i = 0; i < host->offers.count; i++) {
         const struct mu_problem_calls *calls = host->offers.v[i].table;
         if (strcmp(host->offers.v[i].name, MU_PROBLEMS_INTERFACE) == 0 &&
-            MU_HAS(struct mu_problem_calls, calls, each_for) && calls->each_for != NULL) {
+            calls->each_for != NULL) {
             calls->each_for(host->offers.v[i].instance, reader);
         }
     }

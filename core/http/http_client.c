@@ -202,16 +202,12 @@ int http_client_request(struct http_client *c,
                         struct mu_http_call **out_call,
                         struct mu_error *err)
 {
-    MU_PRE(MU_HAS(struct mu_http_ask, ask, at_most_once) && ask->on_done != NULL);
-    /* Plugins for ABI 0.1 have a shorter struct. The members that it lacks are 0. */
-    struct mu_http_ask whole = {0};
-    memcpy(&whole, ask,
-           ask->struct_size < sizeof(whole) ? ask->struct_size : sizeof(whole));
+    MU_PRE(ask->on_done != NULL);
     if (c->closing) {
         return mu_fail(err, -ECANCELED, "the http client is closing");
     }
     struct mu_http_call *call;
-    int status = http_call_create(c, c->tls, &whole, &call, err);
+    int status = http_call_create(c, c->tls, ask, &call, err);
     if (status < 0) {
         return mu_wrap(err, status, "http request");
     }

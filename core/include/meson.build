@@ -1,4 +1,4 @@
-install_subdir('muster', install_dir: get_option('includedir'), exclude_files: ['locked/meson.build', 'locked/build-id.sh', 'locked/moved-headers.txt'])
+install_subdir('muster', install_dir: get_option('includedir'), exclude_files: ['locked/meson.build', 'locked/build-id.sh'])
 examplesdir = get_option('datadir') / 'muster' / 'examples'
 pkgconfig_variables = {'plugindir': '${prefix}' / get_option('libdir') / 'muster' / 'plugins', 'examplesdir': '${prefix}' / examplesdir,
     'programdir': '${prefix}' / get_option('libexecdir') / 'muster'}

@@ -201,38 +201,26 @@ static int not_found(const struct loader *l, const char *file_name, struct mu_er
                    file_name, mu_buf_str(&dirs));
 }
 
-/* Load the first file of this name in the directories, and fill r.
- *
- * An older version had unlocked plugins with the names of some that are locked now. They
- * only switched on code of the daemon, and would do nothing here. So pass over them. */
+/* Load the first file of this name in the directories, and fill r. */
 static int load_file(const struct loader *l,
                      const char *file_name,
                      const char *name,
                      struct record *r,
                      struct mu_error *err)
 {
-    mu_auto_free char *word = mu_xasprintf(" %s ", file_name);
-    bool must_be_locked = strstr(MUSTER_LOCKED_FILES, word) != NULL;
-    int status = not_found(l, file_name, err);
     for (size_t i = 0; i < l->dirs.count; i++) {
         mu_auto_free char *path = mu_xasprintf("%s/%s", l->dirs.v[i], file_name);
         if (access(path, F_OK) != 0) {
             continue;
         }
-        status = load(path, false, name, r, err);
+        int status = load(path, false, name, r, err);
         if (status < 0) {
             return mu_wrap(err, status, "plugin '%s'", path);
         }
-        if (!must_be_locked || loader_is_locked(r->plugin)) {
-            r->file = mu_steal(&path);
-            return 0;
-        }
-        status = mu_fail(err, MU_E_PLUGIN,
-                         "plugin '%s': it is of an older version, and would have no "
-                         "effect; install the plugin of this version",
-                         path);
+        r->file = mu_steal(&path);
+        return 0;
     }
-    return status;
+    return not_found(l, file_name, err);
 }
 
 static bool is_plain_name(const char *name)
@@ -279,9 +267,7 @@ void loader_close(struct loader *l, const struct mu_plugin *p)
 {
     MU_PRE(l->records.count > 0 && l->records.v[l->records.count - 1].plugin == p);
     struct record *r = &l->records.v[--l->records.count];
-    if (p->abi_minor >= 11) { /* older ones may start a thread when they are loaded */
-        unload(r);
-    }
+    unload(r);
     free(r->file);
 }
 
@@ -419,9 +405,13 @@ void loader_describe(const struct loader *l, struct mu_buf *out)
  * the plugin.
  *
  * The magic number, the ABI version and the size come first. Until they are known to be
- * right, the places of all other members are unknown. Sizes must be at least those of ABI
- * 0.1. Members that later minor versions have appended are read with MU_HAS.
+ * right, the places of all other members are unknown. Sizes must be at least those of
+ * the oldest ABI that loads. Members that later minor versions append are read with
+ * MU_HAS.
  */
+
+/* The ABI of the previous release. docs/design/abi.md has the promise. */
+#define OLDEST_ABI_MINOR 13
 
 #define END_OF(type, field) (offsetof(type, field) + sizeof(((type *)0)->field))
 #define METHOD(type, field)                                                              \
@@ -436,26 +426,26 @@ struct method {
 
 struct kind {
     const char *name;
-    size_t ops_size; /* of ABI 0.1 */
+    size_t ops_size; /* of OLDEST_ABI_MINOR */
     struct method methods[8];
 };
 
-/* The required methods of each kind. depose and update are optional. */
+/* The required methods of each kind. */
 static const struct kind kinds[] = {
     [MU_KIND_ELECTION] = {"election",
-                          END_OF(struct mu_election_ops, depose),
+                          END_OF(struct mu_election_ops, raise_epoch),
                           {METHOD(struct mu_election_ops, listen),
                            METHOD(struct mu_election_ops, contend),
                            METHOD(struct mu_election_ops, withdraw),
                            METHOD(struct mu_election_ops, detect)}},
     [MU_KIND_REGISTRY] = {"registry",
-                          END_OF(struct mu_registry_ops, close),
+                          END_OF(struct mu_registry_ops, salvage),
                           {METHOD(struct mu_registry_ops, open),
                            METHOD(struct mu_registry_ops, recover),
                            METHOD(struct mu_registry_ops, commit),
                            METHOD(struct mu_registry_ops, close)}},
     [MU_KIND_CONTAINERIZER] = {"containerizer",
-                               END_OF(struct mu_containerizer_ops, usage),
+                               END_OF(struct mu_containerizer_ops, abilities),
                                {METHOD(struct mu_containerizer_ops, listen),
                                 METHOD(struct mu_containerizer_ops, can_run),
                                 METHOD(struct mu_containerizer_ops, recover),
@@ -493,15 +483,28 @@ const char *loader_kind_name(uint32_t kind)
 
 bool loader_is_locked(const struct mu_plugin *p)
 {
-    return MU_HAS(struct mu_plugin, p, build_id) && p->build_id != NULL;
+    return p->build_id != NULL;
 }
 
 const struct mu_interface *loader_interfaces(const struct mu_plugin *p)
 {
     static const struct mu_interface none;
-    return MU_HAS(struct mu_plugin, p, interfaces) && p->interfaces != NULL
-               ? p->interfaces
-               : &none;
+    return p->interfaces != NULL ? p->interfaces : &none;
+}
+
+bool loader_check_flags(const struct mu_plugin *p,
+                        const struct mu_flags *values,
+                        const struct mu_setup *setup,
+                        struct mu_buf *errors)
+{
+    size_t before = errors->len;
+    if (p->check_flags != NULL) {
+        p->check_flags(values, setup, errors);
+    }
+    if (errors->len > before && errors->data[errors->len - 1] != '\n') {
+        (void)mu_buf_putc(errors, '\n');
+    }
+    return errors->len == before;
 }
 
 static bool has_method(const void *table, size_t offset)
@@ -536,11 +539,17 @@ static int check_head(const struct mu_plugin *p, struct mu_error *err)
             "this muster's headers or use a newer muster",
             p->abi_major, p->abi_minor, MU_ABI_MAJOR, MU_ABI_MINOR);
     }
-    if (p->struct_size < END_OF(struct mu_plugin, destroy)) {
+    if (p->abi_minor < OLDEST_ABI_MINOR) {
+        return mu_fail(err, MU_E_PLUGIN,
+                       "built for plugin ABI %u.%u, this muster needs at least %u.%u; "
+                       "rebuild it with this muster's headers",
+                       p->abi_major, p->abi_minor, MU_ABI_MAJOR, OLDEST_ABI_MINOR);
+    }
+    if (p->struct_size < END_OF(struct mu_plugin, traits)) {
         return mu_fail(err, MU_E_PLUGIN,
                        "its descriptor has %u bytes, at least %zu are needed; begin it "
                        "with MU_PLUGIN_HEAD",
-                       p->struct_size, END_OF(struct mu_plugin, destroy));
+                       p->struct_size, END_OF(struct mu_plugin, traits));
     }
     if (loader_is_locked(p) && strcmp(p->build_id, MU_BUILD_ID) != 0) {
         return mu_fail(err, MU_E_PLUGIN,
@@ -570,8 +579,7 @@ static int check_identity(const struct mu_plugin *p,
                        "it has no build id, and a framework works only with the build "
                        "that it was compiled for; begin it with MU_LOCKED_HEAD");
     }
-    if (kind == MU_KIND_EXTENSION &&
-        (!MU_HAS(struct mu_plugin, p, roles) || p->roles == 0)) {
+    if (kind == MU_KIND_EXTENSION && p->roles == 0) {
         return mu_fail(err, MU_E_PLUGIN,
                        "it names no roles, so no process would load it; set .roles");
     }

@@ -68,6 +68,11 @@ const char *loader_kind_name(uint32_t kind); /* "election"; NULL: no such kind *
 bool loader_is_locked(const struct mu_plugin *p);
 /* The interfaces that the plugin offers. The list ends with a zeroed entry. */
 const struct mu_interface *loader_interfaces(const struct mu_plugin *p);
+/* Let the plugin check its flags. Returns false if it has appended lines to errors. */
+bool loader_check_flags(const struct mu_plugin *p,
+                        const struct mu_flags *values,
+                        const struct mu_setup *setup,
+                        struct mu_buf *errors);
 /* Refuse a file that ends too early, on which dlopen() would crash with SIGBUS. */
 MU_NODISCARD int loader_check_length(const char *path, struct mu_error *err);
 /* Check a descriptor in memory. The loader uses this, and tests call it directly. */

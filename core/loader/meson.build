@@ -1,4 +1,3 @@
-runtime_sources += files('declared.c',
-    'loader.c')
+runtime_sources += files('loader.c')
 # An object of its own, also in a build with batches, so that the linker leaves it out if the daemon has another table.
 empty_plugin_table = files('static_plugins.c')

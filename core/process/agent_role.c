@@ -19,7 +19,6 @@
 #include "flags/flags.h"
 #include "flags/task_variables.h"
 #include "host/host.h"
-#include "loader/declared.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
 #include "process/version.h"
@@ -47,7 +46,7 @@ bool agent_role_needs_detector(const struct roles *r)
 
 void agent_role_create_detector(struct roles *r)
 {
-    const char *flag = declared_address_flag(r->runtime->election->plugin);
+    const char *flag = r->runtime->election->plugin->address_flag;
     const struct leader_detector_config cfg = {
         .host = r->host,
         .ops = r->runtime->election->plugin->ops,
@@ -73,8 +72,8 @@ static uint32_t confinement_abilities(const struct runtime *rt)
     bool can_confine = false;
     for (size_t i = 0; i < rt->options->plugins.containerizer_count; i++) {
         const struct mu_plugin *p = rt->containerizers[i]->plugin;
-        if (!declared_trait(p, MU_TRAIT_ONE_TYPE)) {
-            can_confine = declared_trait(p, MU_TRAIT_CONFINES);
+        if ((p->traits & MU_TRAIT_ONE_TYPE) == 0) {
+            can_confine = (p->traits & MU_TRAIT_CONFINES) != 0;
             break;
         }
     }
@@ -222,9 +221,7 @@ static struct agent_containerizer containerizer_at(const struct runtime *rt, siz
         .name = p->name,
         .ops = p->ops,
         .instance = rt->containerizers[i]->instance,
-        .traits =
-            (declared_trait(p, MU_TRAIT_ONE_TYPE) ? MU_TRAIT_ONE_TYPE : 0u) |
-            (declared_trait(p, MU_TRAIT_DOCKER_FALLBACK) ? MU_TRAIT_DOCKER_FALLBACK : 0u),
+        .traits = p->traits & (MU_TRAIT_ONE_TYPE | MU_TRAIT_DOCKER_FALLBACK),
         .is_equal = rt->options->plugins.is_native_equal,
     };
 }

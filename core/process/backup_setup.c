@@ -83,9 +83,7 @@ static const struct mu_registry_ops *load_other(const struct backup_setup *b)
         return NULL;
     }
     const struct mu_registry_ops *ops = plugin->ops;
-    return MU_HAS(struct mu_registry_ops, ops, search_cancel) && ops->search != NULL
-               ? ops
-               : NULL;
+    return ops->search != NULL ? ops : NULL;
 }
 
 static void on_search_done(void *arg, int status, const char *text);
@@ -265,7 +263,7 @@ static void registry_explain(const struct runtime_plugin *registry,
                              struct mu_buf *out)
 {
     const struct mu_registry_ops *ops = registry->plugin->ops;
-    if (MU_HAS(struct mu_registry_ops, ops, explain) && ops->explain != NULL) {
+    if (ops->explain != NULL) {
         ops->explain(registry->instance, store, out);
     }
 }
@@ -293,7 +291,7 @@ describe(const struct runtime_plugin *registry, const char *store, struct mu_buf
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "plugin", registry->plugin->name);
-    if (MU_HAS(struct mu_registry_ops, ops, describe) && ops->describe != NULL) {
+    if (ops->describe != NULL) {
         ops->describe(registry->instance, store, &w);
     }
     mu_jw_object_end(&w);

@@ -276,22 +276,12 @@ static void core_read_end(struct mu_reader *r)
     }
 }
 
-/* An older plugin must not get newer types of events, because it could abort or read the
- * wrong members. */
-static uint32_t events_for(const struct core_calls *calls, const struct mu_core *c)
-{
-    return c == &calls->of_0_1   ? MU_EV_COUNT_0_1
-           : c == &calls->of_0_5 ? MU_EV_COUNT_0_5
-           : c == &calls->of_0_8 ? MU_EV_COUNT_0_8
-                                 : MU_EV_COUNT;
-}
-
 static struct mu_watch *core_watch(const struct mu_core *c, mu_event_cb cb, void *arg)
 {
     const struct core_calls *calls = of_core(c);
     return calls->apps == NULL
                ? NULL
-               : calls->apps->watch(calls->apps_instance, events_for(calls, c), cb, arg);
+               : calls->apps->watch(calls->apps_instance, MU_EV_COUNT, cb, arg);
 }
 
 static void unwatch_nothing(struct mu_watch *w)
@@ -601,7 +591,7 @@ void core_calls_init(struct core_calls *calls,
     if (calls->files != NULL) {
         calls->files->set_log_file(calls->files_instance, log_file_of(runtime->options));
     }
-    calls->latest = (struct mu_locked_core){
+    calls->table = (struct mu_locked_core){
         .host = runtime->host,
         .flags = runtime->options->flags,
         .sign_in = {.gate = runtime->gate,
@@ -621,8 +611,8 @@ void core_calls_init(struct core_calls *calls,
         .listen = core_listen,
         .plugin_of = rt_host_plugin,
     };
-    calls->latest.core = (struct mu_core){
-        .struct_size = sizeof(calls->latest.core),
+    calls->table.core = (struct mu_core){
+        .struct_size = sizeof(calls->table.core),
         .impl = calls,
         .submit = core_submit,
         .query = core_query,
@@ -652,15 +642,4 @@ void core_calls_init(struct core_calls *calls,
         .backup_save = core_backup_save,
         .backup_restore = core_backup_restore,
     };
-    /* All tables have the same functions. events_for() tells the plugins apart by the
-     * address of their table. */
-    calls->of_0_1 = calls->of_0_5 = calls->of_0_8 = calls->latest.core;
-}
-
-const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor)
-{
-    return abi_minor < 2   ? &calls->of_0_1
-           : abi_minor < 6 ? &calls->of_0_5
-           : abi_minor < 9 ? &calls->of_0_8
-                           : &calls->latest.core;
 }

@@ -26,9 +26,8 @@ struct role_drivers {
 };
 
 struct core_calls {
-    /* For plugins of ABI 0.1, of 0.2 to 0.5, and of 0.6 to 0.8. */
-    struct mu_core of_0_1, of_0_5, of_0_8;
-    struct mu_locked_core latest; /* other plugins know only its first member */
+    struct mu_locked_core
+        table; /* plugins on the stable ABI know only its first member */
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */
     const struct role_drivers *drivers;
@@ -46,8 +45,6 @@ void core_calls_init(struct core_calls *calls,
                      const struct runtime *runtime,
                      uint32_t roles,
                      const struct role_drivers *drivers);
-/* The table for a plugin that was compiled for this minor version of the ABI. */
-const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor);
 /* End the programs that api plugins run in containers, and their calls of
  * operate(). Call this before the api plugins stop. calls must stay valid
  * until the containerizers have stopped. */

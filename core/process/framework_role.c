@@ -143,7 +143,7 @@ static int core_query_master(const struct mu_framework_core *c,
 
 static const struct mu_locked_core *core_api(const struct mu_framework_core *c)
 {
-    return &of_core(c)->roles->calls.latest;
+    return &of_core(c)->roles->calls.table;
 }
 
 /* ---- the store ---- */
@@ -351,16 +351,13 @@ static void attach(struct roles *r,
     }
 }
 
-/* The store is opened even without its owner, so that backups and restores cover it.
- * Registries before ABI 0.9 were promised that there are only two stores. */
+/* The store is opened even without its owner, so that backups and restores cover it. */
 static void attach_store_of_plugins(struct roles *r)
 {
     static const struct mu_framework_ops nobody = {.store = BACKUP_PLUGINS};
     void *instance = NULL;
     const void *owner = r->host->find_interface(r->host, MU_STORE_OWNER, &instance);
-    if (r->runtime->app_registry->plugin->abi_minor >= 9) {
-        attach(r, owner != NULL ? owner : &nobody, instance, true);
-    }
+    attach(r, owner != NULL ? owner : &nobody, instance, true);
 }
 
 static bool collide(const struct mu_framework_ops *a, const struct mu_framework_ops *b)

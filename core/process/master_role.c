@@ -133,7 +133,7 @@ void master_role_create(struct roles *r)
         .registry_instance = rt->registry->instance,
         .machine = &machine,
         .self = &r->self,
-        .core = &r->calls.latest,
+        .core = &r->calls.table,
         .leader = agent_role_set_leader,
         .failed = roles_fail,
         .arg = r,

@@ -82,8 +82,7 @@ create_one(struct runtime *rt, const struct plugin_choice *choice, struct mu_buf
 /* See MU_TRAIT_DOCKER_FALLBACK. Any number of plugins may offer problems. */
 static bool yields(const struct runtime *rt, const struct mu_plugin *p, const char *name)
 {
-    if (!MU_HAS(struct mu_plugin, p, traits) ||
-        (p->traits & MU_TRAIT_DOCKER_FALLBACK) == 0 ||
+    if ((p->traits & MU_TRAIT_DOCKER_FALLBACK) == 0 ||
         strcmp(name, MU_PROBLEMS_INTERFACE) == 0) {
         return false;
     }

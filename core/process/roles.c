@@ -104,8 +104,7 @@ static void attach_apis(struct roles *r)
         const struct runtime_plugin *p = &r->runtime->plugins[i];
         if (p->plugin->kind == MU_KIND_API || p->plugin->kind == MU_KIND_EXTENSION) {
             const struct mu_api_ops *ops = p->plugin->ops;
-            ops->attach(p->instance, r->roles,
-                        core_calls_for(&r->calls, p->plugin->abi_minor));
+            ops->attach(p->instance, r->roles, &r->calls.table.core);
         }
     }
 }

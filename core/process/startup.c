@@ -18,7 +18,6 @@
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "join/secrets_key.h"
-#include "loader/declared.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
 #include "process/startup_help.h"
@@ -384,14 +383,14 @@ static int check_plugins(struct startup *s)
     };
     for (size_t i = 0; i < s->choice_count; i++) {
         const struct mu_plugin *p = s->choices[i].plugin;
-        if (p->kind == MU_KIND_ELECTION && declared_trait(p, MU_TRAIT_ALONE)) {
+        if (p->kind == MU_KIND_ELECTION && (p->traits & MU_TRAIT_ALONE) != 0) {
             setup.has_shared_election = false;
         }
     }
     int status = 0;
     for (size_t i = 0; i < s->choice_count; i++) {
         const struct plugin_choice *c = &s->choices[i];
-        if (!declared_check_flags(c->plugin, c->values, &setup, &s->errors)) {
+        if (!loader_check_flags(c->plugin, c->values, &setup, &s->errors)) {
             status = MU_E_INVALID;
         }
     }

@@ -208,7 +208,7 @@ static int assign(struct value *v, const char *text, bool by_user, struct mu_err
         }
         return status;
     }
-    /* Clients of /flags and plugins of ABI 0.10 compare this text. */
+    /* Clients of /flags compare this text. */
     if (v->flag->type == MU_FLAG_BOOL) {
         text = v->is_true ? "true" : "false";
     }

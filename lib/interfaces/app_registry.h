@@ -28,16 +28,14 @@ enum plug_sharing { PLUG_SHARING_UNKNOWN, PLUG_SHARED, PLUG_NOT_SHARED, PLUG_SHA
 static inline bool plug_registry_is_private(const struct mu_plugin *registry)
 {
     const struct mu_registry_ops *methods = registry->ops;
-    return MU_HAS(struct mu_registry_ops, methods, bits) &&
-           (methods->bits & MU_REGISTRY_PRIVATE) != 0;
+    return (methods->bits & MU_REGISTRY_PRIVATE) != 0;
 }
 
 /* What a registry declares. `remedy` is as in <muster/back_ends.h>. */
 static inline enum plug_sharing
 plug_sharing_of(const struct mu_plugin *registry, void *instance, struct mu_buf *remedy)
 {
-    const struct mu_interface *i =
-        MU_HAS(struct mu_plugin, registry, interfaces) ? registry->interfaces : NULL;
+    const struct mu_interface *i = registry->interfaces;
     for (; i != NULL && i->name != NULL; i++) {
         if (strcmp(i->name, MU_SHARING_INTERFACE) == 0) {
             const struct mu_sharing_calls *calls = i->table;

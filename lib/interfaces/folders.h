@@ -49,7 +49,7 @@ static inline bool plug_folders_prepare(const struct mu_host *host,
 {
     void *instance = NULL;
     const struct plug_folder_calls *calls =
-        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+        host->find_interface != NULL
             ? host->find_interface(host, PLUG_FOLDERS_INTERFACE, &instance)
             : NULL;
     return calls != NULL && calls->prepare(instance, task, cb, arg);

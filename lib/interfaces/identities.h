@@ -109,7 +109,7 @@ struct plug_identities {
 static inline struct plug_identities plug_identities_find(const struct mu_host *host)
 {
     struct plug_identities found = {0};
-    if (MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL) {
+    if (host->find_interface != NULL) {
         found.calls =
             host->find_interface(host, PLUG_IDENTITIES_INTERFACE, &found.instance);
     }

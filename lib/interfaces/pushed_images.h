@@ -67,7 +67,7 @@ static inline bool plug_needs_image_store(const struct mu_task_info *task)
 static inline const struct plug_pushed_calls *plug_pushed_find(const struct mu_host *host,
                                                                void **out_instance)
 {
-    return MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+    return host->find_interface != NULL
                ? host->find_interface(host, PLUG_PUSHED_INTERFACE, out_instance)
                : NULL;
 }

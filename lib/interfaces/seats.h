@@ -37,7 +37,7 @@ static inline const struct plug_seats *plug_seats_find(const struct mu_host *hos
 {
     void *instance = NULL;
     const struct plug_seats_calls *calls =
-        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+        host->find_interface != NULL
             ? host->find_interface(host, PLUG_SEATS_INTERFACE, &instance)
             : NULL;
     const struct plug_seats *seats = calls != NULL ? calls->get(instance) : NULL;

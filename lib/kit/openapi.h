@@ -22,7 +22,7 @@ plug_openapi_add(const struct mu_host *host, const char *plugin, const char *par
 {
     void *instance = NULL;
     const struct plug_openapi_calls *calls =
-        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+        host->find_interface != NULL
             ? host->find_interface(host, PLUG_OPENAPI_INTERFACE, &instance)
             : NULL;
     if (calls != NULL) {

@@ -114,9 +114,7 @@ static int exec_probe_start(const struct probe_runner *by,
                             struct exec_probe **out,
                             struct mu_error *err)
 {
-    /* Plugins of ABI 0.1 have a shorter table, without exec. */
-    if (!MU_HAS(struct mu_containerizer_ops, by->ops, exec_pause) ||
-        by->ops->exec == NULL) {
+    if (by->ops->exec == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "containerizer %s cannot run commands in its containers",
                        by->name);

@@ -13,8 +13,7 @@
 bool epoch_repair_applies(const struct epoch_repair *r, const struct epoch_refusal *x)
 {
     uint32_t state = MU_REGISTRY_RIVAL_UNKNOWN;
-    return r->ops != NULL && MU_HAS(struct mu_registry_ops, x->ops, rival_epoch) &&
-           x->ops->rival_epoch != NULL &&
+    return r->ops != NULL && x->ops->rival_epoch != NULL &&
            x->ops->rival_epoch(x->store, &state) > x->epoch;
 }
 
@@ -42,11 +41,10 @@ static void
 raise_above(struct epoch_repair *r, const struct epoch_refusal *x, uint64_t rival)
 {
     struct mu_error err;
-    int rc =
-        MU_HAS(struct mu_election_ops, r->ops, raise_epoch) && r->ops->raise_epoch != NULL
-            ? r->ops->raise_epoch(r->instance, rival, &err)
-            : mu_fail(&err, MU_E_UNSUPPORTED,
-                      "this election plugin cannot raise its epochs");
+    int rc = r->ops->raise_epoch != NULL
+                 ? r->ops->raise_epoch(r->instance, rival, &err)
+                 : mu_fail(&err, MU_E_UNSUPPORTED,
+                           "this election plugin cannot raise its epochs");
     if (rc < 0) {
         tell_failure(r, x, err.text);
         return;

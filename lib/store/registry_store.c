@@ -267,7 +267,7 @@ static bool take_note(struct registry_store *s, const char *key)
 
 static bool has_next(const struct registry_store *s)
 {
-    return MU_HAS(struct mu_registry_ops, s->ops, next) && s->ops->next != NULL;
+    return s->ops->next != NULL;
 }
 
 /* As `next` of a registry. */
@@ -487,8 +487,7 @@ static bool is_full(int status)
 
 void registry_store_tell_space(const struct registry_store *s, struct mu_buf *out)
 {
-    if (out->len == 0 && MU_HAS(struct mu_registry_ops, s->ops, explain_space) &&
-        s->ops->explain_space != NULL) {
+    if (out->len == 0 && s->ops->explain_space != NULL) {
         s->ops->explain_space(s->instance, out);
     }
 }

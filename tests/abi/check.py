@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Check the public headers. Each header must compile alone, as C11 and as C++, without a warning.
-Their structs and constants must agree with the frozen headers of each older minor version, and
+Their structs and constants must agree with the frozen headers of the previous release, and
 those must be exactly the released ones. The layouts come from the compiler's debug information.
 
 Usage: check.py INCLUDE_DIR ABI_DIR CC [CXX]
@@ -23,21 +23,8 @@ def compile_only(what, command):
     return True
 
 
-# For each older minor version: git's tree id of a folder that holds only core/include/muster of the last commit of that version.
-RELEASED = {
-    "headers_0_1": "b3f9621e6b9b89a07504a00f01f9baba54b7a017",  # 9420823
-    "headers_0_2": "bb5198dd88bdcc0f32854956431073a09c37c68c",  # 5b289aa
-    "headers_0_3": "67b94d987f4588875b149e54b40f34b487a4f84b",  # 8c45874
-    "headers_0_4": "d2f5b791b6e06b5b431571c37cd6944e3224e74b",  # fd42690e
-    "headers_0_5": "fda16b1b41b958f2afd17c43cd1699ab6bfb3b2b",  # 460dcd4b
-    "headers_0_6": "f36bbee378054f68915f5b67cf5992ac991b36cf",  # b904bb22
-    "headers_0_7": "68b082970b79d7cf182dbc0016d9449237bf4535",  # 6199f642
-    "headers_0_8": "a36263aa4a29c4d574af6bd8ac6067b0c81ecdf6",  # ddc266ff
-    "headers_0_9": "f2c595455852ea88801aa55492a4afdbb3d32f96",  # 22b7807b
-    "headers_0_10": "606bd83733ec5d6db8b6fdc73ea03f868b19015c",  # 4e893318
-    "headers_0_11": "49e2394e75c525704285836b04b8682e8363e27e",  # afe6d770
-    "headers_0_12": "efaac2725bb42688277771d2bd85f9be95298342",  # 218d0b51
-}
+# For the minor version of the previous release: git's tree id of a folder that holds only its core/include/muster, without `locked`.
+RELEASED, RELEASED_TREE = "headers_0_13", "a60e7e164f36e94efd39a3085f334d65912430ce"  # a5d1cdc6
 # The structs that may grow at their end although they do not begin with struct_size, and those that may not although they do.
 MAY_GROW = r"mu_plugin|mu_app|mu_task_info|mu_\w+_row"
 KEEP_SIZE = {"mu_member", "mu_container_spec", "mu_task_status"}
@@ -63,9 +50,8 @@ def git_id(path):
 
 
 def check_released(abi_dir):
-    wrong = [name for name, known in RELEASED.items() if git_id(abi_dir / name).hex() != known]
-    if wrong or sorted(RELEASED) != sorted(p.name for p in abi_dir.glob("headers_*")):
-        print(f"the frozen headers differ from the released headers: {wrong or 'a headers_* folder is missing, or has no entry in RELEASED'}")
+    if git_id(abi_dir / RELEASED).hex() != RELEASED_TREE:
+        print(f"the frozen headers in {RELEASED} differ from the released headers")
         return False
     return True
 
@@ -122,16 +108,17 @@ def breaks(old, new):
 
 def check_layout(cc, include, abi_dir):
     now = facts(cc, include)
-    frozen = {name: facts(cc, abi_dir / name) for name in RELEASED}
-    wrong = [f"{name}: {text}" for name, old in frozen.items() for text in breaks(old, now)]
-    if now[0]["value of MU_ABI_MINOR"] != str(len(RELEASED) + 1):
-        wrong.append("each older minor version needs a frozen copy of its headers")
+    frozen = facts(cc, abi_dir / RELEASED)
+    wrong = breaks(frozen, now)
+    # The loader tells by the minor version whether a plugin may use an addition.
+    if now[0] != frozen[0] and int(now[0]["value of MU_ABI_MINOR"]) != int(frozen[0]["value of MU_ABI_MINOR"]) + 1:
+        wrong.append("the headers differ from the released ones, so MU_ABI_MINOR must be higher by one")
     # Show that the comparison notices each kind of damage.
     for header, text, damaged, complaint in DAMAGES:
         with tempfile.TemporaryDirectory() as tmp:
             copy = shutil.copytree(include / "muster", pathlib.Path(tmp, "muster"))
             (copy / header).write_text((copy / header).read_text().replace(text, damaged, 1))
-            if not any(complaint in found for found in breaks(frozen["headers_0_1"], facts(cc, copy.parent))):
+            if not any(complaint in found for found in breaks(frozen, facts(cc, copy.parent))):
                 wrong.append(f"this test does not notice that the {complaint} changes")
     for text in wrong:
         print(f"{text} (see docs/design/abi.md)")

@@ -17,7 +17,6 @@
 #include "base/flag_values.h"
 #include "base/parse.h"
 #include "contract/report.h"
-#include "loader/declared.h"
 #include "loader/loader.h"
 
 #define WALL_MS INT64_C(1400000000000)
@@ -320,13 +319,13 @@ static void check_flags(const struct kit *k)
     struct mu_setup setup = {
         .struct_size = sizeof(setup), .is_master = true, .has_work_dir = true};
     MU_AUTO_BUF(errors, 65536);
-    if (declared_check_flags(k->plugin, k->flags, &setup, &errors)) {
+    if (loader_check_flags(k->plugin, k->flags, &setup, &errors)) {
         return;
     }
     /* The suites have no election around the plugin, so either kind will do. */
     setup.has_shared_election = true;
     mu_buf_clear(&errors);
-    if (!declared_check_flags(k->plugin, k->flags, &setup, &errors)) {
+    if (!loader_check_flags(k->plugin, k->flags, &setup, &errors)) {
         fputs(mu_buf_str(&errors), stderr);
         fail_load("these flags are refused by the plugin", k->plugin->name);
     }

@@ -289,8 +289,7 @@ static void second_detect_does_not_report_the_leader_again(void **state)
 static void candidate_is_a_member_until_it_withdraws(void **state)
 {
     struct subject *s = *state;
-    if (!MU_HAS(struct mu_election_ops, s->ops, watch_members) ||
-        s->ops->watch_members == NULL) {
+    if (s->ops->watch_members == NULL) {
         skip();
     }
     assert_int_equal(s->ops->watch_members(kit.instance, heard_members, s, NULL), 0);
@@ -459,8 +458,7 @@ static void the_next_epoch_is_above_a_raised_one(void **state)
 {
     struct subject *s = *state;
     struct mu_error err;
-    if (!MU_HAS(struct mu_election_ops, s->ops, raise_epoch) ||
-        s->ops->raise_epoch == NULL) {
+    if (s->ops->raise_epoch == NULL) {
         skip();
     }
     contend_ok(s, "a");
@@ -497,9 +495,6 @@ static void stop_answers_a_withdrawal_under_way(void **state)
 
 static void need_several_masters(void)
 {
-    if (!MU_HAS(struct mu_plugin, kit.plugin, traits)) {
-        report_skip("rivals and leases (compile the plugin for ABI 0.11 or later)");
-    }
     if ((kit.plugin->traits & MU_TRAIT_ALONE) != 0) {
         report_skip("rivals and leases (with MU_TRAIT_ALONE, the election is only for "
                     "one master)");
@@ -615,7 +610,7 @@ static void contest_keeps_its_leader_when_the_standby_leaves(void **state)
 
 static bool has_lease(const struct subject *s)
 {
-    return MU_HAS(struct mu_election_ops, s->ops, lease_ms) && s->ops->lease_ms != NULL;
+    return s->ops->lease_ms != NULL;
 }
 
 /* As the core sees it: without lease_ms, a leadership has no time limit. */

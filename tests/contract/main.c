@@ -48,11 +48,8 @@ static bool run_suites(void)
         {"election", election_suite, kind == MU_KIND_ELECTION},
         {"registry", registry_suite, kind == MU_KIND_REGISTRY},
         {"containerizer", containerizer_suite, runs},
-        {"exec", exec_suite,
-         runs && MU_HAS(struct mu_containerizer_ops, ops, exec) && ops->exec != NULL},
-        {"terminal", terminal_suite,
-         runs && MU_HAS(struct mu_containerizer_ops, ops, exec_resize) &&
-             ops->exec_resize != NULL},
+        {"exec", exec_suite, runs && ops->exec != NULL},
+        {"terminal", terminal_suite, runs && ops->exec_resize != NULL},
     };
     bool has_run = false;
     for (size_t i = 0; i < MU_COUNT_OF(suites); i++) {

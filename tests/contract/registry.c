@@ -313,7 +313,7 @@ static void second_instance_has_the_entries_and_the_epoch(void **state)
 static void next_reads_in_order_until_another_writer_comes(void **state)
 {
     (void)state;
-    if (!MU_HAS(struct mu_registry_ops, ops, next) || ops->next == NULL) {
+    if (ops->next == NULL) {
         skip();
     }
     struct subject old;
@@ -564,7 +564,7 @@ static void look_at(const char *name, bool works)
     struct mu_buf text;
     struct mu_jw w;
     mu_buf_init(&text, 1 << 20);
-    if (MU_HAS(struct mu_registry_ops, ops, describe) && ops->describe != NULL) {
+    if (ops->describe != NULL) {
         mu_jw_init(&w, &text);
         mu_jw_object_begin(&w);
         ops->describe(kit.instance, name, &w);
@@ -574,7 +574,7 @@ static void look_at(const char *name, bool works)
         assert_true(mu_buf_ok(&text));
     }
     mu_buf_clear(&text);
-    if (MU_HAS(struct mu_registry_ops, ops, explain) && ops->explain != NULL) {
+    if (ops->explain != NULL) {
         ops->explain(kit.instance, name, &text);
         require(!works || text.len == 0, "The store works, but explain says: %s",
                 mu_buf_str(&text));

@@ -106,7 +106,6 @@ on_tasks(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     mu_buf_release(&body);
 }
 
-#if MU_ABI_MINOR >= 6
 static void on_operated(void *arg, const struct mu_operator_answer *answer)
 {
     struct post p = *(struct post *)arg;
@@ -157,9 +156,7 @@ on_local(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     a->host->http_reply(x, l.status, NULL, 0, mu_buf_str(&l.body), l.body.len);
     mu_buf_release(&l.body);
 }
-#endif
 
-#if MU_ABI_MINOR >= 10
 struct x_interface {
     uint32_t struct_size;
     int (*get_note)(void *instance, struct mu_slice *out, struct mu_error *err);
@@ -178,7 +175,6 @@ on_note(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                                                               : 200;
     h->http_reply(x, status, NULL, 0, note.data, note.len);
 }
-#endif
 
 static int api_create(const struct mu_host *host,
                       const struct mu_flags *values,
@@ -215,19 +211,15 @@ static int api_start(void *instance, struct mu_error *err)
     if (status == 0) {
         status = h->http_route(h, "master", "GET", "/oot/tasks", on_tasks, a, err);
     }
-#if MU_ABI_MINOR >= 6
     if (status == 0) {
         status = h->http_route(h, "master", "POST", "/oot/operate", on_operate, a, err);
     }
     if (status == 0) {
         status = h->http_route(h, "master", "GET", "/oot/local", on_local, a, err);
     }
-#endif
-#if MU_ABI_MINOR >= 10
     if (status == 0) {
         status = h->http_route(h, "master", "GET", "/oot/note", on_note, a, err);
     }
-#endif
     return status < 0
                ? status
                : h->http_route(h, "master", "POST", "/oot/apps/{name}", on_post, a, err);

@@ -1,7 +1,7 @@
-"""Checks of oot.py: everything that an installed header declares links, and no released header is missing."""
+"""Checks of oot.py: everything that an installed header declares links."""
 import re
 
-from oot import SOURCE, expect, find, shell
+from oot import expect, find, shell
 
 
 def check_package(package, headers, folder, env):
@@ -36,8 +36,5 @@ def check_declarations(tmp, env):
     result = shell(f"cc -std=c11 -Wall -Wextra -fsyntax-only $(pkg-config --cflags muster-kit) {include}/muster-kit/*/*.h", folder, env)
     expect(result == (0, ""), "each header of the kit compiles alone", result[1])
 
-    for released in (SOURCE / "tests/plugin_oot").glob("headers_*.txt"):
-        missing = [path for path in released.read_text().split() if not (include / "muster" / path).is_file()]
-        expect(not missing, f"the paths of {released.name} stay: add a row to moved-headers.txt", missing)
     others = [path for path in include.rglob("*") if path.is_file() and path.suffix != ".h"]
     expect(not others, "only headers are installed as headers", others)

@@ -161,7 +161,7 @@ def wait_for_output(work_dir):
         said = [p.read_text() for p in work_dir.rglob("stdout")]
 
 
-def check_runs(plugins, work_dir, env, minor):
+def check_runs(plugins, work_dir, env):
     """Check that the API plugin accepts an app, the registry stores it and the containerizer runs
     it. The app must still exist after a restart."""
     with running(plugins, work_dir, env, "--api=oot", "--oot_resources=mem:64;cpus:.5") as ask:
@@ -170,11 +170,10 @@ def check_runs(plugins, work_dir, env, minor):
         expect(retried(ask) == "/sleeper", "the API plugin returns the id of the new app", "")
         first = running_task(ask)
         wait_for_output(work_dir)
-        if minor >= 6:
-            tasks = json.loads(ask("/oot/operate", b'{"type": "GET_TASKS"}'))["get_tasks"]["tasks"]
-            expect([task["task_id"]["value"] for task in tasks] == [first], "operate lists the task", tasks)
-            task = json.loads(ask("/oot/local"))
-            expect(task["task_id"]["value"] == first and "sleep 1000" in task["command"]["value"], "write_task writes the task", task)
+        tasks = json.loads(ask("/oot/operate", b'{"type": "GET_TASKS"}'))["get_tasks"]["tasks"]
+        expect([task["task_id"]["value"] for task in tasks] == [first], "operate lists the task", tasks)
+        task = json.loads(ask("/oot/local"))
+        expect(task["task_id"]["value"] == first and "sleep 1000" in task["command"]["value"], "write_task writes the task", task)
     with running(plugins, work_dir, env, "--api=oot", "--oot_resources=mem:64;cpus:.5") as ask:
         running_task(ask, other_than=first)
 
@@ -223,7 +222,7 @@ def check_abi(headers, tmp, env):
     build(BACK_ENDS, folder, env)
     build_probe(folder, env)
     check_loads([f"{kind}_x" for kind in BACK_ENDS] + ["api_oot"], folder, env, f"0.{minor}")
-    check_runs(folder, folder / "work", env, minor)
+    check_runs(folder, folder / "work", env)
     check_backup(folder, folder / "backup", env)
 
 

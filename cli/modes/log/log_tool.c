@@ -134,14 +134,13 @@ int log_tool_bind(struct log_tool *t,
                   struct mu_error *err)
 {
     const struct mu_registry_ops *ops = plugin->ops;
-    if (!MU_HAS(struct mu_registry_ops, ops, inspect) || ops->inspect == NULL) {
+    if (ops->inspect == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "muster log: registry %s keeps no log in the work_dir that could "
                        "be inspected; replicated_log does",
                        plugin->name);
     }
-    if (t->question == RECOVER &&
-        (!MU_HAS(struct mu_registry_ops, ops, salvage) || ops->salvage == NULL)) {
+    if (t->question == RECOVER && (ops->salvage == NULL)) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "muster log: registry %s cannot recover its log", plugin->name);
     }

@@ -21,14 +21,6 @@ agent_containerizer_choose(const struct agent_containerizer *list,
             continue;
         }
         int can = list[i].ops->can_run(list[i].instance, spec, err);
-        /* A plugin from before ABI 0.10 could run such a task in the open. */
-        if (can > 0 && !MU_HAS(struct mu_containerizer_ops, list[i].ops, resolve) &&
-            mu_pairs_get(&spec->task->labels, MU_LABEL_MEMBER) != NULL) {
-            (void)mu_fail(err, MU_E_UNSUPPORTED,
-                          "the containerizer '%s' is older than the private network",
-                          list[i].name);
-            continue;
-        }
         /* The first match wins, because operators list their preferred containerizer
          * first. */
         if (can > 0) {

@@ -81,17 +81,6 @@ static const struct mu_exec_events events_of_call = {
 
 /* ---- begin ---- */
 
-/* The caller may be older or newer than this core, so its struct may have another size.
- */
-static struct mu_exec_spec copy_spec(const struct mu_exec_spec *from)
-{
-    struct mu_exec_spec spec = {0};
-    memcpy(&spec, from,
-           from->struct_size < sizeof(spec) ? from->struct_size : sizeof(spec));
-    spec.struct_size = sizeof(spec);
-    return spec;
-}
-
 static int check(const struct exec_calls *calls,
                  const struct agent_containerizer *by,
                  const struct mu_exec_spec *spec,
@@ -103,9 +92,7 @@ static int check(const struct exec_calls *calls,
     if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
         return mu_fail(err, MU_E_INVALID, "no program is given");
     }
-    /* Plugins of ABI 0.1 have a shorter table, without exec. */
-    if (!MU_HAS(struct mu_containerizer_ops, by->ops, exec_pause) ||
-        by->ops->exec == NULL) {
+    if (by->ops->exec == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "containerizer %s cannot run programs in its containers",
                        by->name);
@@ -116,9 +103,7 @@ static int check(const struct exec_calls *calls,
     if (!spec->has_stdin) {
         return mu_fail(err, MU_E_INVALID, "a program with a terminal needs stdin too");
     }
-    /* Older plugins would run the program without a terminal. */
-    if (!MU_HAS(struct mu_containerizer_ops, by->ops, exec_resize) ||
-        by->ops->exec_resize == NULL) {
+    if (by->ops->exec_resize == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "containerizer %s cannot give a program a terminal", by->name);
     }
@@ -159,7 +144,7 @@ int exec_calls_begin(struct exec_calls *calls,
                      struct mu_exec_call **out,
                      struct mu_error *err)
 {
-    struct mu_exec_spec spec = copy_spec(wanted);
+    struct mu_exec_spec spec = *wanted;
     int rc = check(calls, by, &spec, err);
     if (rc < 0) {
         return rc;

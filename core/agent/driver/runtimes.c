@@ -49,8 +49,7 @@ void runtimes_assign(struct agent_containerizer *list, size_t count, const char 
 
 static uint32_t kinds_of(const struct agent_containerizer *c)
 {
-    bool tells =
-        MU_HAS(struct mu_containerizer_ops, c->ops, kinds) && c->ops->kinds != NULL;
+    bool tells = c->ops->kinds != NULL;
     uint32_t kinds = tells ? c->ops->kinds(c->instance) : UINT32_MAX;
     /* An older master must not take a native host for a host with an engine. */
     return c->has_engine ? kinds : kinds & ~(uint32_t)MU_RUNS_DOCKER;
@@ -60,8 +59,7 @@ static uint32_t kinds_of(const struct agent_containerizer *c)
 static uint32_t
 missing_in(const struct agent_containerizer *c, uint32_t no_exec, uint32_t no_network)
 {
-    if (c == NULL || !MU_HAS(struct mu_containerizer_ops, c->ops, abilities) ||
-        c->ops->abilities == NULL) {
+    if (c == NULL || c->ops->abilities == NULL) {
         return 0;
     }
     uint32_t has = c->ops->abilities(c->instance);

@@ -80,8 +80,7 @@ void agent_task_on_exited(struct agent *a,
     }
     if (how->has_status) {
         /* The message of an overdue task is the agent's own. */
-        bool is_plain = MU_HAS(struct mu_container_exit, how, plain_end) &&
-                        !t->is_overdue && how->plain_end > MU_END_KNOWN;
+        bool is_plain = !t->is_overdue && how->plain_end > MU_END_KNOWN;
         t->end = is_plain ? (uint8_t)how->plain_end : MU_END_KNOWN;
         t->wait_status = (uint16_t)how->wait_status;
     }

@@ -75,7 +75,7 @@ struct candidate {
 static bool has_lease(const struct candidate *c)
 {
     const struct mu_election_ops *ops = c->cfg.ops;
-    return MU_HAS(struct mu_election_ops, ops, lease_ms) && ops->lease_ms != NULL;
+    return ops->lease_ms != NULL;
 }
 
 /* Return the remaining time of the lease, or UINT64_MAX if the election has no leases. */
@@ -346,8 +346,7 @@ static void create_permits(struct candidate *c)
                                                 .look = on_look,
                                                 .arg = c};
     c->permit_server = permit_server_create(&server);
-    bool has_marks = MU_HAS(struct mu_election_ops, cfg->ops, depose_marked) &&
-                     cfg->ops->depose_marked != NULL;
+    bool has_marks = cfg->ops->depose_marked != NULL;
     const struct permit_client_config client = {.host = cfg->host,
                                                 .self_id = c->self.id,
                                                 .depose = has_marks ? on_silent : NULL,
@@ -362,10 +361,8 @@ struct candidate *candidate_create(const struct candidate_config *cfg)
     c->host = cfg->host;
     c->say = cfg->is_scheduler ? &of_schedulers : &of_masters;
     plug_member_copy(&c->self, cfg->self);
-    /* An election plugin built for an older ABI has no depose(). Without that function,
-     * watching the leader is useless. */
-    bool can_depose =
-        MU_HAS(struct mu_election_ops, cfg->ops, depose) && cfg->ops->depose != NULL;
+    /* Without depose(), watching the leader is useless. */
+    bool can_depose = cfg->ops->depose != NULL;
     const struct leader_watch_config watch = {.host = cfg->host,
                                               .listener = cfg->listener,
                                               .self_id = cfg->self->id,

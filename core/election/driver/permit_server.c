@@ -111,7 +111,7 @@ struct permit_server *permit_server_create(const struct permit_server_config *cf
 static bool has_marks(const struct permit_server *s)
 {
     const struct mu_election_ops *ops = s->cfg.ops;
-    return MU_HAS(struct mu_election_ops, ops, depose_marked) && ops->change_mark != NULL;
+    return ops->change_mark != NULL;
 }
 
 int permit_server_start(struct permit_server *s, struct mu_error *err)

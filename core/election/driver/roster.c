@@ -223,8 +223,7 @@ int roster_start(struct roster *r,
                  void *election,
                  struct mu_error *err)
 {
-    bool can_watch =
-        MU_HAS(struct mu_election_ops, ops, watch_members) && ops->watch_members != NULL;
+    bool can_watch = ops->watch_members != NULL;
     return can_watch ? ops->watch_members(election, on_members, r, err) : 0;
 }
 

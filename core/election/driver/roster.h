@@ -10,7 +10,7 @@
  * - ROSTER_AWAY_MAX_MS have passed. Then the master was probably removed on purpose.
  *
  * Nothing is stored, so a process only remembers masters that it has seen. An election
- * plugin of an ABI before 0.5 does not report members. With such a plugin, the roster
+ * plugin need not report members. With such a plugin, the roster
  * lists only this master and the leader. Use this module only on the event loop's
  * thread. */
 #ifndef MU_ELECTION_DRIVER_ROSTER_H

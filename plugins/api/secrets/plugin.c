@@ -1,5 +1,6 @@
 /* The api plugin `secrets`: stored secrets on masters and agents. See README.md. */
 #include <muster/plugin.h>
+#include <muster/sealing.h>
 
 #include "agent.h"
 #include "codec.h"
@@ -8,7 +9,6 @@
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "kit/route_table.h"
-#include "kit/sealing.h"
 #include "ring.h"
 #include "rotation.h"
 #include "run_copies.h"
@@ -256,7 +256,7 @@ static int offer_add(void *instance, const char *keys, struct mu_error *err)
     return name_master(s, rc, "cannot store the keys", err);
 }
 
-static const struct plug_sealing_calls sealing_calls = {
+static const struct mu_sealing_calls sealing_calls = {
     sizeof(sealing_calls), offer_seal, offer_open, offer_export, offer_add};
 
 static void *offer_ask_key(
@@ -276,7 +276,7 @@ static const struct plug_key_fetcher_calls fetcher_calls = {sizeof(fetcher_calls
                                                             offer_ask_key, offer_cancel};
 static const struct mu_interface secrets_offers[] = {
     {PLUG_KEY_FETCHER_INTERFACE, &fetcher_calls},
-    {PLUG_SEALING_INTERFACE, &sealing_calls},
+    {MU_SEALING_INTERFACE, &sealing_calls},
     {0}};
 
 static const struct mu_api_ops secrets_ops = {.struct_size = sizeof(secrets_ops),

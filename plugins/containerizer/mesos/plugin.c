@@ -240,9 +240,7 @@ static void learn_environment(struct nat_instance *n)
     } else {
         plug_user_own_home(n->home);
     }
-    /* An older agent does not have descriptor_limit(). In that case, the tasks keep the
-     * agent's limits of open files. */
-    if (MU_HAS(struct mu_host, h, descriptor_limit) && h->descriptor_limit != NULL) {
+    if (h->descriptor_limit != NULL) {
         (void)h->descriptor_limit(h, &n->descriptors_soft, &n->descriptors_hard);
     }
 }

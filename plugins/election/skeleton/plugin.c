@@ -185,7 +185,5 @@ MU_PLUGIN_DEFINE(election_skeleton) = {
     .start = election_start,
     .stop = election_withdraw,
     .destroy = election_destroy,
-#if MU_ABI_MINOR >= 11
     .traits = MU_TRAIT_ALONE, /* remove this when several masters can take part */
-#endif
 };

@@ -180,10 +180,7 @@ static void on_task_fetched(void *arg, int status, const char *text, const char 
 
 static bool has_method(const struct mu_containerizer_ops *ops, bool asks_for_digest)
 {
-    return asks_for_digest
-               ? MU_HAS(struct mu_containerizer_ops, ops, resolve) && ops->resolve != NULL
-               : MU_HAS(struct mu_containerizer_ops, ops, prepare) &&
-                     ops->prepare != NULL;
+    return asks_for_digest ? ops->resolve != NULL : ops->prepare != NULL;
 }
 
 /* The label is no part of the ABI, so another containerizer only judges the task. */

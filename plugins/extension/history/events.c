@@ -409,16 +409,15 @@ static void record_request(struct hst *h, const struct mu_http_request *r)
 void hst_on_notice(void *arg, const struct mu_notice *n)
 {
     struct hst *h = arg;
-    bool has_details = MU_HAS(struct mu_notice, n, ended);
-    if (has_details && n->request != NULL) {
+    if (n->request != NULL) {
         /* A standby only passes the request on. */
         if (h->is_leading && strcmp(n->request->listener, "agent") != 0) {
             record_request(h, n->request);
         }
-    } else if (h->is_started && has_details && n->ended != NULL) {
+    } else if (h->is_started && n->ended != NULL) {
         record_run(h, n->ended);
     } else if (h->is_started) {
-        const char *agent = has_details ? n->agent_id : NULL;
+        const char *agent = n->agent_id;
         const struct hst_entry e = {.kind = n->kind,
                                     .app = n->app_id,
                                     .user = n->principal,

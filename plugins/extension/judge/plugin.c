@@ -323,10 +323,7 @@ static struct instance *instance_of(struct trial *t, const char *task_id, uint64
 
 static uint64_t errors_of(const struct judge *j, const struct mu_request_count *count)
 {
-    /* The counts may come from a plugin that was built before ABI 0.13. */
-    bool can_tell = j->counts != NULL &&
-                    MU_HAS(struct mu_request_count_calls, j->counts, not_503) &&
-                    j->counts->not_503 != NULL;
+    bool can_tell = j->counts != NULL && j->counts->not_503 != NULL;
     return can_tell ? j->counts->not_503(count) : 0;
 }
 

@@ -58,13 +58,10 @@ static void get_place(const struct sharing *s, char out[SHARING_ADDRESS_MAX])
 {
     MU_AUTO_BUF(place, TEXT_MAX);
     const struct mu_plugin *p = s->cfg.registry;
-    const struct mu_interface *i =
-        MU_HAS(struct mu_plugin, p, interfaces) ? p->interfaces : NULL;
+    const struct mu_interface *i = p->interfaces;
     for (; i != NULL && i->name != NULL; i++) {
         const struct mu_sharing_calls *calls = i->table;
-        if (strcmp(i->name, MU_SHARING_INTERFACE) == 0 &&
-            MU_HAS(struct mu_sharing_calls, calls, name_place) &&
-            calls->name_place != NULL) {
+        if (strcmp(i->name, MU_SHARING_INTERFACE) == 0 && calls->name_place != NULL) {
             calls->name_place(s->cfg.instance, &place);
         }
     }

@@ -256,12 +256,7 @@ const struct mu_framework_ops sto_owner = {
 
 static int check_loaded(const struct sto_parts *p, bool is_ready, struct mu_error *err)
 {
-    if (p->core == NULL) {
-        return mu_fail(
-            err, MU_E_UNAVAILABLE,
-            "the store of plugins needs a registry plugin of ABI 0.9 or later");
-    }
-    if (p->is_stopped || !p->core->may_act(p->core)) {
+    if (p->core == NULL || p->is_stopped || !p->core->may_act(p->core)) {
         return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
     }
     return p->is_loaded && is_ready

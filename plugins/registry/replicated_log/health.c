@@ -36,9 +36,7 @@ static bool get_times(const struct rlog_driver *d, struct mu_journal_stats *out)
 {
     const struct mu_host *host = d->host;
     *out = (struct mu_journal_stats){.struct_size = sizeof(*out)};
-    /* An older host has no function journal_stats(). */
-    if (!MU_HAS(struct mu_host, host, journal_stats) || host->journal_stats == NULL ||
-        d->is_closing) {
+    if (host->journal_stats == NULL || d->is_closing) {
         return false;
     }
     host->journal_stats(d->journal, out);

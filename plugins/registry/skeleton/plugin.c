@@ -10,12 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/back_ends.h>
 #include <muster/buf.h>
 #include <muster/kind/registry.h>
 #include <muster/plugin.h>
-#if MU_ABI_MINOR >= 13
-#include <muster/back_ends.h>
-#endif
 
 #define DELETED UINT64_MAX /* in place of the length of a value */
 
@@ -354,7 +352,6 @@ static const struct mu_registry_ops registry_ops = {
     .close = store_close,
 };
 
-#if MU_ABI_MINOR >= 13
 static bool is_shared(void *instance, struct mu_buf *remedy)
 {
     (void)instance;
@@ -365,7 +362,6 @@ static bool is_shared(void *instance, struct mu_buf *remedy)
 static const struct mu_sharing_calls sharing_calls = {
     .struct_size = sizeof(sharing_calls), .is_shared = is_shared};
 static const struct mu_interface offers[] = {{MU_SHARING_INTERFACE, &sharing_calls}, {0}};
-#endif
 
 MU_PLUGIN_DEFINE(registry_skeleton) = {
     MU_PLUGIN_HEAD,
@@ -378,7 +374,5 @@ MU_PLUGIN_DEFINE(registry_skeleton) = {
     .start = registry_start,
     .stop = registry_stop,
     .destroy = registry_destroy,
-#if MU_ABI_MINOR >= 13
     .interfaces = offers,
-#endif
 };

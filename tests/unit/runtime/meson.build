@@ -24,6 +24,7 @@ if dep_cmocka.found()
             'magic': ['-DX_MAGIC=0x50554c43u'],
             'major': ['-DX_MAJOR=MU_ABI_MAJOR+1'],
             'minor': ['-DX_MINOR=MU_ABI_MINOR+1'],
+            'old': ['-DX_MINOR=12'],
             'size': ['-DX_SIZE=offsetof(struct mu_plugin,destroy)'],
             'locked': ['-DX_BUILD_ID="0123abcd"'],
             'nokind': ['-DX_KIND=99'],
@@ -37,7 +38,6 @@ if dep_cmocka.found()
             'flag': ['-DX_FLAG="Wait"'],
             'unresolved': ['-DX_UNRESOLVED'],
             'gone': ['-DX_GONE'],
-            'mesos_v0': [], # not locked, like the released one
         }
         broken_plugins += shared_module('api_' + name, 'plugins/broken.c', name_prefix: '',
             include_directories: inc_public, gnu_symbol_visibility: 'hidden',
@@ -85,11 +85,6 @@ if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
         depends: process_plugins)
-    if dep_cmocka.found()
-        test('declared', executable('test_declared', 'test_declared.c', dependencies: [test_dep, dep_ltdl],
-                c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')),
-            suite: 'runtime', timeout: 60, depends: process_plugins)
-    endif
     subdir('plugins')
     test('extensions', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: ['-B', files('extensions.py'), muster, test_extensions_dir], depends: [process_plugins, test_extensions])

@@ -223,12 +223,9 @@ static void a_terminal_is_refused_if_the_plugin_does_not_support_it(void **state
                                       .argv = argv,
                                       .has_stdin = true,
                                       .has_terminal = true};
-    ops.struct_size = offsetof(struct mu_containerizer_ops, exec_resize); /* ABI 0.3 */
-    assert_int_equal(begin(&calls, &spec, &x), MU_E_UNSUPPORTED);
-    ops.struct_size = sizeof(ops);
     ops.exec_resize = NULL;
     assert_int_equal(begin(&calls, &spec, &x), MU_E_UNSUPPORTED);
-    ops.struct_size = offsetof(struct mu_containerizer_ops, exec); /* ABI 0.1 */
+    ops.exec = NULL;
     assert_int_equal(begin(&calls, &spec, &x), MU_E_UNSUPPORTED);
     assert_int_equal(plugin.begun, 0);
 }

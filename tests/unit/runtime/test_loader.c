@@ -57,7 +57,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         {"magic", "wrong magic 0x50554c43 (0x4d555354 is a Muster plugin's)"},
         {"major", "built for plugin ABI major 1, this muster has 0"},
         {"minor", "built for plugin ABI 0."},
-        {"size", "its descriptor has 80 bytes, at least 88 are needed"},
+        {"size", "its descriptor has 80 bytes, at least 132 are needed"},
         {"locked", "it is locked to the build 0123abcd, this muster is the build "},
         {"nokind", "its kind 99 does not exist"},
         {"kind", "its kind is registry, its file name says api"},
@@ -70,7 +70,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         {"flag", "flag name 'Wait' is not"},
         {"unresolved", "unresolved symbol: undefined symbol: mu_no_such_function"},
         {"gone", "missing shared library: libmuster_gone.so.9"},
-        {"mesos_v0", "it is of an older version, and would have no effect"},
+        {"old", "built for plugin ABI 0.12, this muster needs at least 0.13"},
     };
     struct loader *l = open_loader(NULL);
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {

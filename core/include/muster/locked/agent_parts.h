@@ -74,8 +74,7 @@ static inline bool agent_containerizer_look(const struct agent_containerizer *c,
                                             uint64_t *out_mark,
                                             struct mu_buf *text)
 {
-    return c != NULL && MU_HAS(struct mu_containerizer_ops, c->ops, progress) &&
-           c->ops->progress != NULL &&
+    return c != NULL && c->ops->progress != NULL &&
            c->ops->progress(c->instance, id, out_mark, text) == 0;
 }
 

@@ -12,8 +12,6 @@ endforeach
 static_library('muster-locked', objects: locked_objects, install: true, install_dir: get_option('libdir') / 'muster')
 locked_includedir = get_option('prefix') / get_option('includedir') / 'muster/locked/lib'
 meson.add_install_script(copy_headers, meson.project_source_root() / 'lib', locked_includedir, 'base domain codec backup store kit apps containers interfaces peers rights services/traffic views'.split())
-# A path that a release has installed stays.
-meson.add_install_script(copy_headers, '--moved', files('moved-headers.txt'), locked_includedir)
 import('pkgconfig').generate(name: 'muster-locked', description: 'locked plugin interface of the Muster cluster manager',
     subdirs: ['.', 'muster/locked/lib'], extra_cflags: '-D_GNU_SOURCE', requires: 'jansson', variables: pkgconfig_variables,
     libraries: ['-L' + archive_libdir, '-lmuster-locked', kit_libraries])

@@ -275,9 +275,9 @@ void mst_on_local_image_facts(void *arg,
     mu_buf_init(&text, FACTS_ANSWER_MAX);
     const char *config = json_string_value(json_object_get(body, "docker_config"));
     int rc;
-    if (config != NULL && MU_HAS(struct plug_facts_calls, docker, pull)) {
+    if (config != NULL) {
         rc = docker->pull(instance, wish.image, wish.is_fresh != 0, config, &text);
-    } else if (wish.is_fresh && MU_HAS(struct plug_facts_calls, docker, refresh)) {
+    } else if (wish.is_fresh) {
         rc = docker->refresh(instance, wish.image, &text);
     } else {
         rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);

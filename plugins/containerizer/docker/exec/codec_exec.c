@@ -9,11 +9,6 @@
 #include "engine/codec_requests.h"
 #include "kit/alloc.h"
 
-bool dkr_exec_has_terminal(const struct mu_exec_spec *spec)
-{
-    return MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal;
-}
-
 int dkr_exec_encode(const struct mu_exec_spec *spec,
                     const struct dkr_fields *more,
                     const char *mark,
@@ -26,7 +21,7 @@ int dkr_exec_encode(const struct mu_exec_spec *spec,
     dkr_fields_bool(&fields, "AttachStdin", spec->has_stdin);
     dkr_fields_bool(&fields, "AttachStdout", true);
     dkr_fields_bool(&fields, "AttachStderr", true);
-    if (dkr_exec_has_terminal(spec)) {
+    if (spec->has_terminal) {
         dkr_fields_bool(&fields, "Tty", true);
         /* Engines before API 1.42 ignore the size here. driver.c sets it later. */
         dkr_fields_int(&fields, "ConsoleSize.+", spec->rows);

@@ -5,9 +5,6 @@
 #include "containers/docker/fields.h"
 #include "machine.h"
 
-/* Return true if spec asks for a terminal. A caller that was built with an older ABI
- * passes a spec without that member. */
-bool dkr_exec_has_terminal(const struct mu_exec_spec *spec);
 /* Build the body of "create exec". `mark` is an additional variable, "NAME=value", or ""
  * for none. The caller frees *out_json. MU_E_INVALID: a string is not UTF-8. */
 MU_NODISCARD int dkr_exec_encode(const struct mu_exec_spec *spec,

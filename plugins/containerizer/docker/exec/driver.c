@@ -636,7 +636,7 @@ int dkr_exec(struct dkr_instance *in,
     free(body);
     /* The time limit begins here, so it includes the time that the engine needs for the
      * start. */
-    bool has_terminal = dkr_exec_has_terminal(spec);
+    bool has_terminal = spec->has_terminal;
     dkr_run_begin(&x->run, spec->timeout_ms, has_terminal, host->now_ms(host), &fx);
     if (has_terminal) {
         resize_to(&x->resize, spec->rows, spec->columns);

@@ -352,8 +352,7 @@ static int encode(const struct nat_container *c,
     };
     (void)nat_codec_program(&program, out); /* a failure stays in `out` */
     if (c->docker != NULL) {
-        if (MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal &&
-            !has_variable(c, spec, "TERM")) {
+        if (spec->has_terminal && !has_variable(c, spec, "TERM")) {
             nat_out_text(out, NAT_KEY_ENV, "TERM=xterm");
         }
         nat_docker_encode_process(c, out);

@@ -255,7 +255,7 @@ int nat_pipes_open(struct nat_pipes *p,
                    void *arg)
 {
     int pairs[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
-    p->is_terminal = MU_HAS(struct mu_exec_spec, spec, columns) && spec->has_terminal;
+    p->is_terminal = spec->has_terminal;
     p->events = events;
     p->arg = arg;
     int rc = p->is_terminal ? nat_pty_open(ptmx, spec->rows, spec->columns, &pairs[0][1],

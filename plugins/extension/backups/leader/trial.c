@@ -174,7 +174,7 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
     void *instance;
     const struct mu_jobs_interface *jobs =
         env->host->find_interface(env->host, "jobs", &instance);
-    if (jobs == NULL || !MU_HAS(struct mu_jobs_interface, jobs, cancel_once)) {
+    if (jobs == NULL) {
         (void)mu_fail(
             err, MU_E_UNSUPPORTED,
             "verify.cmd runs as a job: add 'jobs' to the masters' --frameworks");

@@ -89,8 +89,7 @@ static void images_prune(void *arg, struct operator_call *c)
     for (size_t i = 0; i < a->calls.agent->containerizer_count; i++) {
         const struct mu_containerizer_ops *ops = list[i].ops;
         /* As in Mesos, containerizers without prune_images() have nothing to do. */
-        if (MU_HAS(struct mu_containerizer_ops, ops, prune_images) &&
-            ops->prune_images != NULL) {
+        if (ops->prune_images != NULL) {
             r->pending++;
             ops->prune_images(list[i].instance, &excluded, on_pruned, r);
         }

@@ -306,7 +306,6 @@ int roots_connect(const struct agent_calls *a,
         return mu_fail(err, MU_E_NOT_FOUND, "Unknown container %s", p->id);
     }
     if (p->kind == CONTAINER_GROUP || !view.info->has_terminal ||
-        !MU_HAS(struct mu_containerizer_ops, by->ops, terminal_close) ||
         by->ops->terminal_open == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED, NESTED_NO_STREAMS);
     }
