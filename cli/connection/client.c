@@ -15,10 +15,12 @@
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
 #include "cli/connection/proxy.h"
+#include "cli/fields.h"
 #include "os/beyond_posix.h"
 #include "peers/defaults_header.h"
 #include "peers/older/words.h"
 #include "peers/refusal.h"
+#include "peers/versions.h"
 #include "system/clock.h"
 #include "system/curl_library.h"
 
@@ -48,6 +50,8 @@ struct cli_client {
     size_t current; /* the address that answered last */
     bool is_hasty;  /* SILENCE_MS counts */
     bool has_met_other_name;
+    bool has_asked_version;
+    char *version_refusal; /* NULL: the leader's version fits, or is unknown */
     struct cli_interrupt *interrupt;
     CURL *easy;
     char *ca;         /* CA file for the masters; NULL: the system's CAs */
@@ -148,6 +152,7 @@ void cli_client_destroy(struct cli_client *c)
     free(c->proxy_failure);
     free(c->ca);
     free(c->session);
+    free(c->version_refusal);
     for (size_t i = 0; i < c->warnings.count; i++) {
         free(c->warnings.v[i]);
     }
@@ -565,6 +570,32 @@ int cli_client_peek(struct cli_client *c,
     return status;
 }
 
+const char *cli_client_version_refusal(struct cli_client *c)
+{
+    static const char own[] = "muster-";
+    if (c->has_asked_version) {
+        return c->version_refusal;
+    }
+    c->has_asked_version = true;
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    /* All versions have this route, and the leader serves it. A failure stops nothing,
+     * because some commands must work without a leader. */
+    if (cli_client_peek(c, "/v2/info", &answer, &err) == 0) {
+        json_auto_t *info = json_loads(mu_buf_str(&answer.body), 0, NULL);
+        const char *build = cli_text(info, "buildref");
+        char reason[PLUG_VERSION_REFUSAL_MAX];
+        if (strncmp(build, own, strlen(own)) == 0 &&
+            plug_versions_refuse("the CLI", MUSTER_VERSION, "the cluster",
+                                 build + strlen(own), reason)) {
+            c->version_refusal = mu_xasprintf(
+                "%s, or download the cluster's own CLI at /muster/client", reason);
+        }
+    }
+    mu_buf_release(&answer.body);
+    return c->version_refusal;
+}
+
 /* Repeat a GET. If no master responds in time, `out` keeps the earlier response. */
 static int repeat_until(struct cli_client *c,
                         const char *path,
@@ -592,6 +623,17 @@ int cli_client_send(struct cli_client *c,
                     struct cli_answer *out,
                     struct mu_error *err)
 {
+    const char *refusal =
+        strcmp(method, "GET") != 0 ? cli_client_version_refusal(c) : NULL;
+    if (refusal != NULL) {
+        /* Callers get the response that a leader with this check would send. */
+        mu_buf_release(&out->body);
+        *out = (struct cli_answer){.status = 400};
+        mu_buf_init(&out->body, ANSWER_MAX);
+        (void)mu_buf_puts(&out->body, refusal);
+        cli_refusal_to_json(out->status, "text/plain", &out->body);
+        return 0;
+    }
     uint64_t until_ms = rt_clock_now_ms() + (uint64_t)c->ready_ms;
     int status = call_once(c, method, path, body, out, err);
     for (;;) {

@@ -129,6 +129,14 @@ If your Docker can run $own_arch images, as on a Mac, 'DOCKER_DEFAULT_PLATFORM=l
     result package "$version"
 }
 
+# The package knows which versions and plugins it works with. It would refuse too, but only after other hosts were changed.
+step_check_upgrade() {
+    local installed
+    installed=$(installed_version muster)
+    [ -n "$installed" ] || return 0 # an interrupted installation has passed this check
+    sh -c "$(dpkg-deb --info $staged preinst)" preinst check "$installed" "$(dpkg-deb --field $staged Version)" </dev/null
+}
+
 # A package needs the libraries of the system that has built it. apt lists those that it cannot get below " muster :".
 explain_simulation() { # explain_simulation OUTPUT
     local lacking system

@@ -42,6 +42,11 @@ static int read_cluster(struct host_upgrade *u)
     if (status != CLI_DONE) {
         return status;
     }
+    const char *refusal = cli_client_version_refusal(s->client);
+    if (refusal != NULL) {
+        cli_error(s, "%s.", refusal);
+        return CLI_FAILED;
+    }
     u->authority = cli_peek_json(s, "/muster/join");
     if (cli_is(u->authority, "authority", "")) {
         cli_error(s, "This needs port 5050 of a cluster that 'muster setup' or 'muster "
@@ -121,6 +126,9 @@ static int stage_package(const struct host_upgrade *u, struct cli_remote *h)
     }
     cli_hint(u->all.s, "%s: checking the package", h->destination);
     int status = cli_remote_upload(h);
+    if (status == CLI_DONE) {
+        status = CLI_REMOTE_STEP(h, "check_upgrade");
+    }
     return status == CLI_DONE ? CLI_REMOTE_STEP(h, "simulate", "muster") : status;
 }
 

@@ -30,6 +30,7 @@
 #include "http/http_origin.h"
 #include "http/http_parse.h"
 #include "http/http_share.h"
+#include "peers/versions.h"
 #include "system/turns.h"
 
 /* ---- the head of an answer ---- */
@@ -634,6 +635,28 @@ static bool refuse_foreign(struct http_conn *c)
     return true;
 }
 
+/* Refuse the changes of a CLI whose version is too far from ours. It may still read, and
+ * download a newer CLI. Returns whether the request was refused. */
+static bool refuse_version(struct http_conn *c)
+{
+    static const char cli[] = "muster/";
+    const struct mu_http_request *r = &c->x.request;
+    if (http_only_reads(r)) {
+        return false;
+    }
+    const char *client = mu_http_header_get(r->headers, r->header_count, "User-Agent");
+    char reason[PLUG_VERSION_REFUSAL_MAX];
+    if (client == NULL || strncmp(client, cli, strlen(cli)) != 0 ||
+        !plug_versions_refuse("the CLI", client + strlen(cli), "the cluster",
+                              MUSTER_VERSION, reason)) {
+        return false;
+    }
+    mu_auto_free char *text =
+        mu_xasprintf("%s, or download the cluster's own CLI at /muster/client", reason);
+    answer_error(c, 400, text, NULL);
+    return true;
+}
+
 /* Let the gate (http_gate.h) check the sender and its permission. Returns whether the
  * request was refused. */
 static bool refuse_visitor(struct http_conn *c, bool may_hold)
@@ -720,7 +743,7 @@ static void dispatch(struct http_conn *c)
         answer_error(c, 503, why, NULL);
         return;
     }
-    if (refuse_host_name(c) || refuse_foreign(c)) {
+    if (refuse_host_name(c) || refuse_foreign(c) || refuse_version(c)) {
         return;
     }
     /* Browsers ask with OPTIONS what they may send, and never sign in for that. */

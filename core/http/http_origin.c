@@ -24,7 +24,7 @@ static const char *header(const struct mu_http_request *req, const char *name)
  * an upgraded connection can do anything, for example open a terminal. Browsers hide the
  * answer to a GET from pages of other sites, but every page may open a WebSocket to any
  * site and read from it. */
-static bool is_read(const struct mu_http_request *req)
+bool http_only_reads(const struct mu_http_request *req)
 {
     return (strcmp(req->method, "GET") == 0 || strcmp(req->method, "HEAD") == 0 ||
             strcmp(req->method, "OPTIONS") == 0) &&
@@ -111,7 +111,7 @@ enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
 {
     const char *site = header(req, "Origin");
     const char *relation = header(req, "Sec-Fetch-Site");
-    if (is_read(req)) {
+    if (http_only_reads(req)) {
         return HTTP_ORIGIN_OK;
     }
     if (site == NULL) { /* old browsers do not send Origin with every form */

@@ -23,6 +23,9 @@ enum http_origin_verdict {
     HTTP_ORIGIN_UNKNOWN_NAME,
 };
 
+/* Whether the request neither changes anything nor opens a connection. */
+bool http_only_reads(const struct mu_http_request *req);
+
 /* allowed lists the origins whose pages may send changes, and "*" means all origins.
  * hostname is the name of this host, or NULL. If the request is refused, *out_site is the
  * site as the browser names it. The string is borrowed from the request. */

@@ -3,6 +3,7 @@ master_sources = files(
     'machine/agents/addresses.c',
     'machine/agents/agents.c',
     'machine/agents/clones.c',
+    'machine/agents/distant.c',
     'machine/agents/disconnect.c',
     'machine/agents/drain.c',
     'machine/agents/failover_progress.c',

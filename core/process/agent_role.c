@@ -19,6 +19,7 @@
 #include "flags/flags.h"
 #include "flags/task_variables.h"
 #include "host/host.h"
+#include "peers/versions.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
 #include "process/version.h"
@@ -30,11 +31,21 @@
 void agent_role_set_leader(void *arg, const struct mu_member *leader)
 {
     struct roles *r = arg;
-    if (r->drivers.agent != NULL && leader != NULL) {
-        char address[MEMBER_ADDRESS_MAX];
-        member_address(leader, address);
-        agent_driver_set_master(r->drivers.agent, address);
+    if (r->drivers.agent == NULL || leader == NULL) {
+        return;
     }
+    /* An old leader would admit this agent, because it does not check versions. */
+    char reason[PLUG_VERSION_REFUSAL_MAX];
+    if (plug_versions_refuse("the agent", version_with_build(), "the leading master",
+                             leader->version, reason)) {
+        r->host->log(r->host, MU_ERROR,
+                     "not connecting to the leader; tasks keep running", "why=%s",
+                     reason);
+        return;
+    }
+    char address[MEMBER_ADDRESS_MAX];
+    member_address(leader, address);
+    agent_driver_set_master(r->drivers.agent, address);
 }
 
 /* An agent without a master in the same process has to watch the election itself. */

@@ -76,6 +76,7 @@ scripts = [
     ['deploy_guides', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
     ['differential_native', 900, 'root docker compose_peer', {'script': 'differential', 'args': ['--native']}],
+    ['distant_versions', 300, 'root zookeeper'],
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],
     ['draining', 300, 'root'],

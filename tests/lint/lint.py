@@ -42,7 +42,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",
                      "lib/apps/compose/codec_write.h", "lib/apps/compose/derive.h", "lib/apps/compose/volumes.h", "lib/apps/image_repository.h",
-                     "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/runtimes.h",
+                     "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/distant_view.h", "lib/peers/versions.h", "lib/views/runtimes.h",
                      "lib/views/plugin_view.h", "lib/apps/app_engine.h", "lib/views/free_space.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
@@ -104,7 +104,7 @@ ARROWS = {
     "core/agent": f"locked {PURE} checks probe codec common system http flags link uv.h",
 
     "core/link": f"{PURE} codec common",
-    "core/http": "base system tls gzip uv.h curl/ llhttp.h",
+    "core/http": "base peers system tls gzip uv.h curl/ llhttp.h",
     "core/access": "base codec rights tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",

@@ -14,6 +14,7 @@
 #include "election/driver/permit_server.h"
 #include "interfaces/fitness.h"
 #include "peers/member.h"
+#include "peers/versions.h"
 
 #define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */
 #define LOST_WAIT_MS 1000u    /* wait for `lost` after the lease expired */
@@ -159,6 +160,15 @@ static void on_leader(void *arg, const struct mu_member *leader)
 {
     struct candidate *c = arg;
     bool names_self = leader != NULL && is_self(c, leader);
+    char reason[PLUG_VERSION_REFUSAL_MAX];
+    /* Only the first leader counts. If a distant master is elected later, this one stays,
+     * because the others may need it for their quorum. The status names that master. */
+    if (leader != NULL && c->leader_changes == 0 &&
+        plug_versions_refuse("this master", c->self.version, "the leading master",
+                             leader->version, reason)) {
+        c->cfg.failed(c->cfg.arg, reason);
+        return;
+    }
     plug_member_release(&c->named);
     if (names_self) {
         plug_member_copy(&c->named, leader);

@@ -124,6 +124,7 @@ static bool free_leadership(struct master *m, uint32_t most)
     mu_map_release(&l->commits);
     mu_map_release(&l->holds);
     mu_map_release(&l->principals);
+    MU_VEC_RELEASE(&l->distant);
     master_orders_release(l);
     master_machines_release(l);
     master_settings_release(&l->settings);

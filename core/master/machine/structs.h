@@ -14,10 +14,12 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/prng.h"
+#include "base/vec.h"
 #include "domain/operator/samples.h"
 #include "master/machine/master.h"
 #include "master/machine/metrics.h"
 #include "master/machine/offers/allocator/allocator.h"
+#include "peers/versions.h"
 
 enum master_mode { MASTER_STANDBY, MASTER_RECOVERING, MASTER_LEADING, MASTER_MODES };
 
@@ -379,6 +381,15 @@ struct master_waiting_order {
     struct mu_order order;
 };
 
+/* How long the leader remembers a refused agent, which tries again after at most 65 s. */
+#define MASTER_REFUSAL_MEMORY_MS 90000u
+
+/* See agents/distant.h. */
+struct master_distant_agent {
+    char hostname[256], reason[PLUG_VERSION_REFUSAL_MAX];
+    uint64_t until_ms;
+};
+
 struct leadership {
     uint64_t epoch;
     uint64_t elected_mono_ms;
@@ -387,9 +398,10 @@ struct leadership {
     /* The framework of this process's app scheduler. NULL: it has not subscribed. */
     struct master_framework *own;
     struct mu_map agents, agents_by_address, frameworks, completed, offers, links;
-    struct mu_map commits;      /* by token */
-    struct mu_map holds;        /* struct master_hold, by the number of the task */
-    struct mu_map principals;   /* struct master_principal */
+    struct mu_map commits;    /* by token */
+    struct mu_map holds;      /* struct master_hold, by the number of the task */
+    struct mu_map principals; /* struct master_principal */
+    MU_VEC(struct master_distant_agent) distant;
     struct mu_list terminating; /* frameworks in FRAMEWORK_TERMINATING */
     struct mu_list miscounted; /* agents whose `used` is counted at the end of the step */
     struct mu_heap timers;

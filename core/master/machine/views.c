@@ -12,6 +12,7 @@
 #include "domain/resource_forms.h"
 #include "master/machine/agents/agents.h"
 #include "master/machine/agents/clones.h"
+#include "master/machine/agents/distant.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -25,6 +26,7 @@
 #include "master/machine/tasks/descriptions.h"
 #include "master/machine/tasks/watchers.h"
 #include "views/clone_view.h"
+#include "views/distant_view.h"
 #include "views/runtimes.h"
 
 /* ---- what a drain waits for ---- */
@@ -550,6 +552,8 @@ int master_query(
         return leading ? each_agent(&s, key, engine_host_row) : MU_E_UNAVAILABLE;
     case PLUG_Q_CLONES:
         return leading ? each_agent(&s, key, clone_row) : 0;
+    case PLUG_Q_DISTANT_AGENTS:
+        return leading ? master_distant_query(m, cb, arg) : 0;
     case MU_Q_FRAMEWORKS:
         return leading ? each_framework(&s, key, framework_row) : 0;
     case MU_Q_TASKS:

@@ -175,18 +175,6 @@ static void the_files_are_never_ignored(void **state)
     expect_refusal(what, "\"http\"");
 }
 
-static void the_request_of_an_older_plugin_has_no_files(void **state)
-{
-    (void)state;
-    struct mu_http_ask what = good();
-    what.struct_size = offsetof(struct mu_http_ask, ca_file);
-    what.url = t.plain_url;
-    assert_int_equal(ask(what), 200);
-    rt_host_set_access(t.th->rt, &(struct rt_access){.authorization = "Basic YTpi"});
-    what.bits = MU_HTTP_AS_MEMBER;
-    assert_int_equal(ask(what), 200);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -195,7 +183,6 @@ int main(void)
         TEST(other_files_never_use_an_open_connection),
         TEST(a_replaced_file_takes_effect_at_once),
         TEST(the_files_are_never_ignored),
-        TEST(the_request_of_an_older_plugin_has_no_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

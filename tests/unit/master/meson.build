@@ -1,5 +1,5 @@
 master_kit = static_library('master_kit', 'master_kit.c', include_directories: test_inc, c_args: test_args, link_with: test_invariants, dependencies: dep_cmocka)
-foreach name : ['addresses', 'agents', 'checks', 'clones', 'descriptions', 'drain', 'drivers', 'executors', 'expire', 'former', 'frameworks', 'leadership', 'maintenance', 'metrics', 'missing_agents', 'news', 'offers', 'operations', 'orders', 'pace', 'random', 'reservations', 'roles', 'silence', 'task_rows', 'tasks', 'views', 'watchers']
+foreach name : ['addresses', 'agents', 'checks', 'clones', 'descriptions', 'drain', 'drivers', 'executors', 'expire', 'former', 'frameworks', 'leadership', 'maintenance', 'metrics', 'missing_agents', 'news', 'offers', 'operations', 'orders', 'pace', 'random', 'reservations', 'roles', 'silence', 'task_rows', 'tasks', 'versions', 'views', 'watchers']
     test('master_' + name,
         executable('unit_master_' + name, 'test_master_' + name + '.c',
             include_directories: test_inc, link_with: [master_kit, mu_master, mu_base],

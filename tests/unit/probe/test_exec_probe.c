@@ -171,16 +171,9 @@ static void a_command_that_cannot_be_run_fails_with_a_reason(void **state)
 {
     (void)state;
     static const struct mu_containerizer_ops none = {.struct_size = sizeof(none)};
-    /* A plugin for version 0.1 of the ABI has a shorter table. The prober must not read
-     * past the end of that table. */
-    struct mu_containerizer_ops old = can;
-    old.struct_size = offsetof(struct mu_containerizer_ops, exec);
     const struct probe_runner cannot = {"native", &none, &program};
-    const struct probe_runner is_old = {"theirs", &old, &program};
     expect_refusal("true", &cannot,
                    "containerizer native cannot run commands in its containers");
-    expect_refusal("true", &is_old,
-                   "containerizer theirs cannot run commands in its containers");
     expect_refusal("gone", &by, "the container is not running");
     expect_refusal("true", NULL,
                    "the task's containerizer is not among --containerizers");

@@ -158,25 +158,18 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
     t->done = true;
 }
 
-static void routes_of_older_plugins_keep_their_limits(void **state)
+static void only_the_short_call_makes_routes_vital_by_their_pattern(void **state)
 {
     (void)state;
-    enum {
-        OLD = offsetof(struct mu_http_route, takes_large_bodies),
-        NEW = sizeof(struct mu_http_route)
-    };
     static const struct {
         const char *pattern;
         uint32_t size; /* 0: http_route() */
         bool is_vital;
         enum http_body_limit body;
     } rows[] = {
-        {"/health", OLD, true, HTTP_BODY_USUAL},
-        {"/ping", OLD, true, HTTP_BODY_USUAL},
-        {"/version", OLD, false, HTTP_BODY_USUAL},
         {"/api/v1/log/{name}", 0, true, HTTP_BODY_USUAL},
         {"/state", 0, false, HTTP_BODY_USUAL},
-        {"/master/health", NEW, false, HTTP_BODY_OPEN},
+        {"/master/health", sizeof(struct mu_http_route), false, HTTP_BODY_OPEN},
     };
     struct test_host *th = test_host_open();
     const struct mu_host *h = th->host;
@@ -237,7 +230,7 @@ on_moved(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 }
 
 /* Request /moved with MU_HTTP_FOLLOW. struct_size is the size of the request's struct. */
-static void ask_moved(struct talk *t, size_t struct_size)
+static void ask_moved(struct talk *t)
 {
     struct test_host *th = test_host_open();
     struct mu_error err;
@@ -249,11 +242,10 @@ static void ask_moved(struct talk *t, size_t struct_size)
         th->host->http_route(th->host, "master", "GET", "/ping", on_ping, t, &err), 0);
     char url[64];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/moved", port);
-    const struct mu_http_ask ask = {.struct_size = (uint32_t)struct_size,
+    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
                                     .method = "GET",
                                     .url = url,
-                                    .on_headers =
-                                        struct_size == sizeof(ask) ? on_headers : NULL,
+                                    .on_headers = on_headers,
                                     .on_done = on_answer,
                                     .arg = t,
                                     .bits = MU_HTTP_FOLLOW};
@@ -267,7 +259,7 @@ static void the_caller_sees_only_the_final_answer_of_a_redirect(void **state)
 {
     (void)state;
     struct talk t = {0};
-    ask_moved(&t, sizeof(struct mu_http_ask));
+    ask_moved(&t);
     assert_int_equal(t.status, 200);
     assert_string_equal(t.body, "pong");
     assert_int_equal(t.headers_seen, 1);
@@ -289,16 +281,6 @@ static void a_post_that_would_follow_redirects_is_refused(void **state)
     struct mu_http_call *call = NULL;
     assert_int_equal(th->host->http_request(th->host, &ask, &call, &err), MU_E_INVALID);
     test_host_close(th);
-}
-
-/* A plugin for version 0.1 of the ABI has a shorter struct. The host must not read the
- * memory behind it. */
-static void fields_beyond_the_struct_size_of_a_request_are_ignored(void **state)
-{
-    (void)state;
-    struct talk t = {0};
-    ask_moved(&t, offsetof(struct mu_http_ask, bits));
-    assert_int_equal(t.status, 302);
 }
 
 static void request_under_way_is_cancelled_when_the_host_closes(void **state)
@@ -356,11 +338,10 @@ int main(void)
         cmocka_unit_test(random_numbers_differ),
         cmocka_unit_test(failure_of_a_plugin_reaches_the_core_with_its_reason),
         cmocka_unit_test(the_host_has_its_abi_version_work_dir_and_all_functions),
-        cmocka_unit_test(routes_of_older_plugins_keep_their_limits),
+        cmocka_unit_test(only_the_short_call_makes_routes_vital_by_their_pattern),
         cmocka_unit_test(plugin_can_serve_and_send_http_requests),
         cmocka_unit_test(the_caller_sees_only_the_final_answer_of_a_redirect),
         cmocka_unit_test(a_post_that_would_follow_redirects_is_refused),
-        cmocka_unit_test(fields_beyond_the_struct_size_of_a_request_are_ignored),
         cmocka_unit_test(request_under_way_is_cancelled_when_the_host_closes),
         cmocka_unit_test(a_request_to_a_missing_unix_socket_fails_at_once),
         cmocka_unit_test(relative_work_dir_is_refused),

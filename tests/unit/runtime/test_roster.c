@@ -207,14 +207,12 @@ static void this_master_is_never_away(void **state)
     roster_destroy(x.roster);
 }
 
-static void with_an_older_plugin_only_the_leader_and_this_master_are_listed(void **state)
+static void without_watch_members_only_the_leader_and_this_master_are_listed(void **state)
 {
     (void)state;
     struct world x;
-    const struct mu_election_ops old = {
-        .struct_size = offsetof(struct mu_election_ops, watch_members),
-        .watch_members = watch_members};
-    open_world(&x, &old);
+    const struct mu_election_ops ops = {.struct_size = sizeof(ops)};
+    open_world(&x, &ops);
     assert_null(x.members);
     assert_string_equal(rows(&x, "b"), "b leads;a stands by;");
     roster_destroy(x.roster);
@@ -229,7 +227,8 @@ int main(void)
         cmocka_unit_test(a_master_that_stays_away_is_forgotten),
         cmocka_unit_test(of_two_entries_with_one_address_the_newer_counts),
         cmocka_unit_test(this_master_is_never_away),
-        cmocka_unit_test(with_an_older_plugin_only_the_leader_and_this_master_are_listed),
+        cmocka_unit_test(
+            without_watch_members_only_the_leader_and_this_master_are_listed),
     };
     return cmocka_run_group_tests_name("roster", tests, NULL, NULL);
 }

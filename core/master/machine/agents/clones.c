@@ -13,9 +13,6 @@
 #include "master/machine/orders/answer.h"
 #include "master/machine/registry_writes.h"
 
-/* A refused agent tries again after at most 65 s. */
-#define CLONE_MEMORY_MS 90000u
-
 /* An agent that takes no tasks, as with a full disk, reports no resources at all. */
 static bool may_have_volumes(const struct mu_agent_info *info)
 {
@@ -50,7 +47,7 @@ void master_clone_on_refused(struct master *m,
     mu_text_set(&a->clone.hostname, info->hostname);
     mu_text_set(&a->clone.ip, info->ip != NULL ? info->ip : "");
     a->clone.link = link;
-    a->clone.until_ms = m->now.mono_ms + CLONE_MEMORY_MS;
+    a->clone.until_ms = m->now.mono_ms + MASTER_REFUSAL_MEMORY_MS;
 }
 
 void master_clone_confirm(struct master *m,

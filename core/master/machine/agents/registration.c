@@ -11,6 +11,7 @@
 #include "master/machine/agents/addresses.h"
 #include "master/machine/agents/agents.h"
 #include "master/machine/agents/clones.h"
+#include "master/machine/agents/distant.h"
 #include "master/machine/agents/drain.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/agents/leaving.h"
@@ -66,6 +67,17 @@ static void refuse(struct master *m, uint64_t link, const char *text)
     mu_msg_init(&msg, MU_MSG_REFUSED);
     mu_msg_set_text(&msg, text);
     master_send(m, link, &msg);
+}
+
+/* This comes before all checks that can shut an agent down. Returns true if the agent was
+ * refused. */
+static bool refuse_version(struct master *m, uint64_t link, const struct mu_msg *msg)
+{
+    const char *reason = master_distant_judge(m, msg->agent);
+    if (reason != NULL) {
+        refuse(m, link, reason);
+    }
+    return reason != NULL;
 }
 
 /* An agent on a machine that is down for maintenance must wait until an operator brings
@@ -261,7 +273,7 @@ void master_on_register(struct master *m, uint64_t link, const struct mu_msg *ms
         refuse(m, link, "agent info without a hostname");
         return;
     }
-    if (refuse_maintenance(m, link, msg)) {
+    if (refuse_version(m, link, msg) || refuse_maintenance(m, link, msg)) {
         return;
     }
     if (!try_answer_again(m, link, msg)) {
@@ -510,6 +522,9 @@ void master_on_reregister(struct master *m, uint64_t link, const struct mu_msg *
     }
     if (a != NULL && a->peer.link > link) {
         master_close(m, link); /* an old link: the agent has connected again since */
+        return;
+    }
+    if (refuse_version(m, link, msg)) {
         return;
     }
     /* A link that is bound to the agent has passed this check. */

@@ -32,12 +32,14 @@
 #include "master/plugins.h"
 #include "master/survey.h"
 #include "outages/outages.h"
+#include "peers/versions.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
 #include "views/clone_view.h"
+#include "views/distant_view.h"
 #include "views/problem_keys.h"
 #include "views/version_member.h"
 #include "volumes/list.h"
@@ -432,6 +434,33 @@ static void on_clone(void *arg, const void *row)
     problem(arg, ABOUT(key), text);
 }
 
+static void on_distant_agent(void *arg, const void *row)
+{
+    const struct plug_distant_row *a = row;
+    mu_auto_free char *key = plug_format("version/agent/%s", a->hostname);
+    mu_auto_free char *text =
+        plug_format("the agent %s is refused: %s. Its tasks keep running, and those that "
+                    "are replaced on other hosts run twice",
+                    a->hostname, a->reason);
+    problem(arg, ABOUT(key), text);
+}
+
+/* An old master does not check versions, and the election can make it the leader. */
+static void on_member_version(void *arg, const void *row)
+{
+    const struct mu_member_row *r = row;
+    char reason[PLUG_VERSION_REFUSAL_MAX];
+    mu_auto_free char *name =
+        plug_format("the master %s:%" PRIu32, r->member->hostname, r->member->port);
+    if (r->state != MU_MEMBER_AWAY &&
+        plug_versions_refuse(name, r->member->version, "the leading master",
+                             MUSTER_VERSION, reason)) {
+        mu_auto_free char *key = plug_format("version/master/%s:%" PRIu32,
+                                             r->member->hostname, r->member->port);
+        problem(arg, ABOUT(key), reason);
+    }
+}
+
 static void on_registry(void *arg, const void *row)
 {
     const struct mu_registry_row *r = row;
@@ -784,6 +813,8 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
                                                       on_plugin_finding, s});
     }
     (void)v->core->query(v->core, PLUG_Q_CLONES, NULL, on_clone, s);
+    (void)v->core->query(v->core, PLUG_Q_DISTANT_AGENTS, NULL, on_distant_agent, s);
+    (void)plug_view(v, MU_Q_MASTERS, NULL, on_member_version, s);
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
