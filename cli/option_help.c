@@ -26,8 +26,6 @@ static const struct {
      "stop."},
     {"node remove", CLI_FORCE,
      "Do not wait until an unresponsive host is marked unreachable."},
-    {"credential separate", CLI_FORCE,
-     "Continue even if older masters could lock hosts out."},
     {"credential end-shared", CLI_FORCE, "Continue even if hosts may be locked out."},
     {"deployment cancel", CLI_FORCE,
      "Leave the apps as they are, instead of rolling them back."},

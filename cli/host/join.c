@@ -29,6 +29,7 @@
 #include "cli/connection/client.h"
 #include "cli/connection/join_request.h"
 #include "cli/exit_status.h"
+#include "cli/fields.h"
 #include "cli/host/address.h"
 #include "cli/host/local.h"
 #include "cli/host/runtime.h"
@@ -134,6 +135,8 @@ static int sign_all_names(const struct join *j,
 static int
 post_token(struct join *j, const char *public_key, json_t **out, struct mu_error *err)
 {
+    /* Without "identities", the previous release's master takes this host for one that
+     * cannot check the credentials of hosts. */
     return cli_join_post(&j->server,
                          json_pack("{s:s, s:s, s:s*, s:b}", "token", j->token, "key",
                                    public_key, "claim", j->claim, "identities", true),
@@ -177,10 +180,7 @@ static int follow_limit(const struct join *j, const json_t *answer, struct mu_er
 static int
 take_header_limit(const struct join *j, const json_t *answer, struct mu_error *err)
 {
-    const char *theirs = json_string_value(json_object_get(answer, HEADER_LIMIT_FLAG));
-    if (theirs == NULL) { /* an older master */
-        return 0;
-    }
+    const char *theirs = cli_text(answer, HEADER_LIMIT_FLAG);
     mu_auto_free char *own = header_limit_read(j->h->config);
     if (own != NULL && strcmp(own, theirs) != 0) {
         cli_hint(j->h->s,

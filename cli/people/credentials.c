@@ -15,7 +15,7 @@
 
 static const char no_identities[] =
     "This master gives hosts no credentials of their own: 'muster init' has not set it "
-    "up, it is older than 0.4.0, or its extension identities is off.";
+    "up, or its extension identities is off.";
 
 int cli_credential_list(struct cli_session *s)
 {
@@ -64,10 +64,10 @@ int cli_credential_revoke(struct cli_session *s)
     return change_credentials(s, "DELETE", path);
 }
 
-int cli_credential_choose(struct cli_session *s)
+int cli_credential_end_shared(struct cli_session *s)
 {
     mu_auto_free char *path =
-        mu_xasprintf(CREDENTIALS_PATH "/%s%s", strchr(s->command->name, ' ') + 1,
+        mu_xasprintf(CREDENTIALS_PATH "/end-shared%s",
                      cli_has(&s->args, CLI_FORCE) ? "?force=true" : "");
     return change_credentials(s, "POST", path);
 }

@@ -8,8 +8,7 @@ struct cli_session;
 
 int cli_credential_list(struct cli_session *s);
 int cli_credential_revoke(struct cli_session *s);
-/* end-shared, share and separate. */
-int cli_credential_choose(struct cli_session *s);
+int cli_credential_end_shared(struct cli_session *s);
 
 /* Say whether the removed node can come back. Other clusters than secure ones get no
  * text. */

@@ -190,17 +190,6 @@ const struct cli_command cli_area_people[] = {
      .text = "The command refuses while a host may still need that credential, and names "
              "the host. With --force, such hosts are locked out until they join again.",
      .options = CLI_OPTIONS(CLI_FORCE),
-     .run = cli_credential_choose},
-    {.name = "credential share",
-     .arguments = "",
-     .summary = "give all agents one credential, for masters before 0.4.0",
-     .run = cli_credential_choose},
-    {.name = "credential separate",
-     .arguments = "",
-     .summary = "give each host its own credential again",
-     .text = "This undoes 'muster credential share'. With --force, hosts switch to their "
-             "own credentials even if some masters do not respond.",
-     .options = CLI_OPTIONS(CLI_FORCE),
-     .run = cli_credential_choose},
+     .run = cli_credential_end_shared},
     {.name = NULL},
 };

@@ -97,8 +97,6 @@ struct plug_identity_calls {
                           bool is_no_gateway);
     /* Would issue() return a secret? */
     bool (*can_issue)(void *instance);
-    /* A master without this plugin has joined, so hosts need the shared credential. */
-    void (*await_older_master)(void *instance);
 };
 
 struct plug_identities {

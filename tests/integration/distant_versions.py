@@ -2,7 +2,6 @@
 """Masters, agents and CLIs that are more than one minor version apart refuse each other, and no task stops.
 
 Run under with-zookeeper. The other versions are copies of this build with another version number."""
-import json
 import pathlib
 import re
 import subprocess
@@ -89,18 +88,17 @@ def a_distant_cli_only_reads():
                 cluster.when_unlocked(lambda: request(master.api, "DELETE", "/v2/apps/sleeper"))
                 c.wait_quiet()
 
-        # An old leader has no check, so the CLI must not send the change.
-        def count_of_refusals():
-            return request(master.port, "GET", "/metrics/snapshot")[2]["http/responses_4xx"]
-
+        # An old leader has no check, so the CLI must not send the change. This one poses as a neighbour, so only its own check stops it.
         def cli(*words):
-            return subprocess.run([*with_version(c, version(-2)), cluster.MUSTER, f"--url=http://127.0.0.1:{master.api}", *words], capture_output=True, text=True, timeout=60)
+            return subprocess.run([*prefix, cluster.MUSTER, f"--url=http://127.0.0.1:{master.api}", *words], capture_output=True, text=True, timeout=60)
+        prefix = with_version(c, version(-2))
+        copy = c.dir / f"{BUILD.name}-{version(-2)}"
+        copy.write_bytes(copy.read_bytes().replace(f"muster/{version(-2)}".encode(), f"muster/{OWN}".encode()))
         c.accepted("POST", "/v2/apps", {**APP, "instances": 0})
-        before = count_of_refusals()
         done = cli("app", "scale", "sleeper", "1")
-        check(done.returncode == 1 and f"the cluster to {version(-1)}" in done.stderr, "the CLI names the release to go through", done)
-        check(count_of_refusals() == before and c.app("/sleeper")["instances"] == 0, "it has sent no change")
-        check("sleeper" in json.dumps(json.loads(cli("app", "list", "--json").stdout)), "it still reads")
+        check(done.returncode != 0 and f"the cluster to {version(-1)}" in done.stderr, "the CLI names the release to go through", done)
+        check(c.app("/sleeper")["instances"] == 0, "it has sent no change")
+        check("sleeper" in cli("app", "list").stdout, "it still reads")
 
 
 if __name__ == "__main__":

@@ -98,7 +98,7 @@ class Site:
 
     def wait_for(self, **kinds):
         """The agents of these hosts are connected, with these kinds of credentials."""
-        wait(lambda: kinds.items() <= {(h["hostname"], h["credential"]) for h in self.get("/muster/credentials", "hosts") if "agent is" not in h.get("why", "") or "older" in h["why"]},
+        wait(lambda: kinds.items() <= {(h["hostname"], h["credential"]) for h in self.get("/muster/credentials", "hosts") if "agent is" not in h.get("why", "") or "identities" in h["why"]},
              f"the credentials are {kinds}", every=0.3)
 
     def node(self, host):
@@ -276,8 +276,8 @@ def hosts_change_over_by_themselves():
         s.agent("a2", is_shared=True)
         tasks = s.deploy({"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 16}, "a1")
         s.master("m1", is_shared=True)
-        wait(lambda: "older than 0.4.0" in str(s.get("/muster/status", "advice")), "the status names the older master", every=0.3)
-        check(s.login("a1") == shared, "no host changes over beside an older master")
+        wait(lambda: "--no-identities" in str(s.get("/muster/status", "advice")), "the status names the master without the plugin", every=0.3)
+        check(s.login("a1") == shared, "no host changes over beside such a master")
 
         s.master("m1")
         wait(lambda: s.login("a1") != shared, "the host has stored its credential")

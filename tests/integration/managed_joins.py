@@ -139,9 +139,6 @@ def the_first_token_starts_zookeeper(h1):
 
 
 def an_agent_becomes_a_master(h1, h2, h3, join):
-    *_, url, token = join.split()
-    old_request = json.dumps({"token": token, "key": "KEY"})
-    check("too old" in h2.run(f"curl -s --cacert {h2.secure}/ca.pem -d '{old_request}' {url}/muster/join"), "a join of version 0.2.0 is refused")
     interrupt(h2, join, ["secure/secrets.key", "secure/ca.key", "secure/masters/identity.pem", "secure/masters/trust.pem", "secure/managed"])
     h2.run(f"{h2.root}/usr/lib/muster/start master", code=78)
     refused(h3, join, "token is not valid")

@@ -119,17 +119,19 @@ char *idn_policy_encode(const struct idn_policy *p)
     return json_dumps(j, JSON_COMPACT);
 }
 
+/* Stored records can have values up to 3. Those above `max` count as 0. */
 static bool decode_fact(json_t *j, int max, struct idn_fact *out)
 {
     json_int_t stamp = 0;
-    bool is_pair = json_unpack(j, "[i, I]", &out->value, &stamp) == 0;
-    out->stamp = stamp;
-    return is_pair && is_stamp(stamp) && out->value >= 0 && out->value <= max;
+    int value = 0;
+    bool is_pair = json_unpack(j, "[i, I]", &value, &stamp) == 0;
+    *out = (struct idn_fact){value <= max ? value : 0, stamp};
+    return is_pair && is_stamp(stamp) && value >= 0 && value <= 3;
 }
 
 bool idn_policy_decode(const char *line, size_t len, struct idn_policy *out)
 {
     json_auto_t *j = json_loadb(line, len, 0, NULL);
-    return decode_fact(plug_get(j, POLICY.masters), IDN_MASTERS_AWAITED, &out->masters) &&
-           decode_fact(plug_get(j, POLICY.shared), IDN_SHARED_WANTED, &out->shared);
+    return decode_fact(plug_get(j, POLICY.masters), IDN_MASTERS_ABLE, &out->masters) &&
+           decode_fact(plug_get(j, POLICY.shared), IDN_SHARED_ENDED, &out->shared);
 }

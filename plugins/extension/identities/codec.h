@@ -42,15 +42,12 @@ struct idn_record {
 /* The numbers of both enums are stored. */
 enum idn_masters {
     IDN_MASTERS_UNKNOWN,
-    IDN_MASTERS_ABLE,
-    IDN_MASTERS_MIXED,
-    IDN_MASTERS_AWAITED, /* an older master has joined, and no leader has seen it */
+    IDN_MASTERS_ABLE, /* a leader has seen that all masters run this plugin */
 };
 enum idn_shared {
     IDN_SHARED_GIVEN,  /* hosts may know the shared credential */
     IDN_SHARED_UNUSED, /* it has never left the masters */
     IDN_SHARED_ENDED,
-    IDN_SHARED_WANTED, /* all hosts shall go back to it */
 };
 
 struct idn_fact {

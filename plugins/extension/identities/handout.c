@@ -1,7 +1,6 @@
 /* See handout.h. */
 #include "handout.h"
 
-#include "join/secure_dir.h"
 #include "kit/codec_channel.h"
 #include "seats.h"
 
@@ -30,9 +29,8 @@ static void on_handout_line(void *arg, const json_t *line, bool is_last)
 static void send_secret(struct identities *s, const char *agent_id, const char *secret)
 {
     json_auto_t *body = json_pack("{s:o}", "secret", plug_string(secret));
-    const struct plug_order order = {
-        agent_id, IDN_PATH, body, "its agent is older than 0.4.0, or has --no-identities",
-        SILENCE_MS};
+    const struct plug_order order = {agent_id, IDN_PATH, body,
+                                     "its agent has --no-identities", SILENCE_MS};
     struct idn_handout *h = MU_NEW(struct idn_handout);
     h->s = s;
     h->agent_id = mu_xstrdup(agent_id);
@@ -88,28 +86,16 @@ static bool serve_seat(struct identities *s, const char *agent_id, struct idn_se
 {
     const struct idn_world w = idn_world_of(s);
     struct idn_record *owner = mu_map_get(&s->book.owners, agent_id);
-    mu_auto_free char *secret = NULL;
-    struct mu_error err;
     if (seat->kind == IDN_HAND_MADE ||
         idn_standing(&w, agent_id).presence != PLUG_AGENT_CONNECTED) {
         return true;
     }
-    /* An agent that goes back may next register when the policy has changed again. */
     if (seat->kind == IDN_OWN && owner != NULL && !owner->is_revoked) {
-        idn_bind(&w, owner, agent_id, !idn_wants_shared(&s->book));
+        idn_bind(&w, owner, agent_id, true);
     }
-    if (!idn_wants_shared(&s->book)) {
-        secret = missing_secret(s, agent_id, seat);
-    } else if (seat->kind == IDN_OWN && owner != NULL && !owner->is_revoked &&
-               secure_dir_shared_secret(s->dir, &secret, &err) < 0) {
-        free(seat->trouble);
-        seat->trouble = mu_xstrdup(err.text);
-    }
+    mu_auto_free char *secret = missing_secret(s, agent_id, seat);
     if (secret == NULL) {
         return true;
-    }
-    if (idn_wants_shared(&s->book)) {
-        idn_note_sharing(s);
     }
     seat->due_ms = idn_now(s) + ((uint64_t)AGAIN_MS << seat->tries);
     seat->tries += seat->tries < DOUBLINGS_MAX;
@@ -131,7 +117,7 @@ void idn_handout_step(struct identities *s)
     /* Without the store's records, this leader might not know of a revocation. */
     bool is_informed = s->leads && (s->records.is_loaded || s->records.calls == NULL);
     bool may_give_own = idn_wants_own(&s->book) && s->key.is_set && !s->has_doubtful_peer;
-    if (!is_informed || !(may_give_own || idn_wants_shared(&s->book))) {
+    if (!is_informed || !may_give_own) {
         return;
     }
     uint64_t now_ms = idn_now(s);

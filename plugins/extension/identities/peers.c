@@ -13,8 +13,6 @@ enum {
     ROLL_CALL_MS = 1000,
     /* A master that is starting may lack the route for a moment. */
     REFUSALS_MIN = 2,
-    /* From the join of an older master to its start. */
-    AWAIT_MS = 10 * 60 * 1000,
 };
 
 struct peer {
@@ -144,13 +142,12 @@ static void on_member(void *arg, const void *data)
     if (p->refusals >= REFUSALS_MIN) {
         roll->has_unable = true;
         (void)mu_fail(&s->obstacle, MU_E_UNSUPPORTED,
-                      "the master %.100s:%u is older than 0.4.0, lacks --secure_dir, or "
-                      "has --no-identities",
+                      "the master %.100s:%u lacks --secure_dir, or has --no-identities",
                       m->hostname, m->port);
     }
 }
 
-/* A master that is away may come back with an older version. */
+/* A master that is away may come back with --no-identities. */
 static int64_t count_masters(const struct roll *roll)
 {
     const struct identities *s = roll->s;
@@ -167,12 +164,9 @@ static void judge_masters(const struct roll *roll)
     struct idn_fact *masters = &s->book.policy.masters;
     int64_t count = count_masters(roll);
     if (roll->has_unable) {
-        idn_book_set(&s->book, masters, IDN_MASTERS_MIXED, s->host->wall_ms(s->host));
-    } else if (masters->value == IDN_MASTERS_AWAITED &&
-               s->host->wall_ms(s->host) - masters->stamp < AWAIT_MS) {
-        (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE,
-                      "a master that is older than 0.4.0 has just joined");
-    } else if (roll->able < count) {
+        return; /* the obstacle names that master */
+    }
+    if (roll->able < count) {
         (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE, "only %d of %d masters respond",
                       (int)roll->able, (int)count);
     } else if (idn_now(s) - s->leads_since_ms >= ROLL_CALL_MS) {

@@ -194,17 +194,6 @@ static bool needs_another(void *instance,
            plug_is_no_gateway(r->principal) != is_no_gateway;
 }
 
-/* That master may win its first election, so the hosts go back before it starts. */
-static void await_older_master(void *instance)
-{
-    struct identities *s = instance;
-    if (idn_wants_own(&s->book)) {
-        idn_book_set(&s->book, &s->book.policy.masters, IDN_MASTERS_AWAITED,
-                     s->host->wall_ms(s->host));
-        idn_wake(s);
-    }
-}
-
 /* ---- life ---- */
 
 static int identities_create(const struct mu_host *host,
@@ -303,7 +292,6 @@ static const struct plug_identity_calls identity_calls = {
     .issue = issue,
     .needs_another = needs_another,
     .can_issue = can_issue,
-    .await_older_master = await_older_master,
 };
 static const struct mu_problem_calls problem_calls = {
     .struct_size = sizeof(problem_calls), .each_for = idn_tell_problems};

@@ -119,13 +119,14 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     static const char *const words[] = {[IDN_SHARED_GIVEN] = "valid",
                                         [IDN_SHARED_UNUSED] = "unused",
-                                        [IDN_SHARED_ENDED] = "ended",
-                                        [IDN_SHARED_WANTED] = "wanted"};
+                                        [IDN_SHARED_ENDED] = "ended"};
     struct identities *s = arg;
     (void)req;
     CENSUS(c, s, json_array());
     add_records_without_agent(s, c.rows);
-    bool waits = s->obstacle.code < 0 && s->book.policy.masters.value != IDN_MASTERS_ABLE;
+    bool waits =
+        s->obstacle.code == MU_E_UNSUPPORTED ||
+        (s->obstacle.code < 0 && s->book.policy.masters.value != IDN_MASTERS_ABLE);
     plug_reply(s->host, x, 200,
                json_pack("{s:s, s:o*, s:o}", "shared", words[s->book.policy.shared.value],
                          "obstacle", waits ? plug_string(s->obstacle.text) : NULL,
@@ -173,11 +174,6 @@ void idn_routes_step(struct identities *s)
     }
 }
 
-static void set_shared(struct identities *s, enum idn_shared value)
-{
-    idn_book_set(&s->book, &s->book.policy.shared, (int)value, s->host->wall_ms(s->host));
-}
-
 static bool is_forced(const struct mu_http_request *req)
 {
     char value[8];
@@ -190,59 +186,24 @@ on_end_shared(void *arg, struct mu_http_exchange *x, const struct mu_http_reques
 {
     struct identities *s = arg;
     CENSUS(c, s, NULL);
-    if (s->book.policy.masters.value != IDN_MASTERS_ABLE) {
+    if (s->book.policy.masters.value != IDN_MASTERS_ABLE ||
+        s->obstacle.code == MU_E_UNSUPPORTED) {
         plug_refuse(s->host, x, 409, "Not all masters would refuse it: %s.",
                     s->obstacle.code < 0 ? s->obstacle.text
                                          : "the leader still asks them");
-    } else if (s->book.policy.shared.value == IDN_SHARED_WANTED) {
-        plug_refuse(s->host, x, 409, "Run 'muster credential separate' first.");
     } else if (c.dependent > 0 && !is_forced(req)) {
         plug_refuse(s->host, x, 409,
-                    "This would lock out %s. 'muster credential list' says why. Upgrade "
+                    "This would lock out %s. 'muster credential list' says why. Repair "
                     "or remove these hosts, or add --force.",
                     mu_buf_str(&c.names));
     } else {
-        set_shared(s, IDN_SHARED_ENDED);
+        idn_book_set(&s->book, &s->book.policy.shared, IDN_SHARED_ENDED,
+                     s->host->wall_ms(s->host));
         answer_later(s, x,
                      mu_xasprintf("The shared credential is revoked.%s%s",
                                   c.dependent > 0 ? " These hosts must join again: " : "",
                                   mu_buf_str(&c.names)));
     }
-}
-
-static void
-on_share(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
-{
-    struct identities *s = arg;
-    (void)req;
-    set_shared(s, IDN_SHARED_WANTED);
-    answer_later(s, x,
-                 mu_xstrdup("The hosts go back to the shared credential, with which "
-                            "removed hosts can return. 'muster credential list' "
-                            "shows the progress."));
-}
-
-static void
-on_separate(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
-{
-    struct identities *s = arg;
-    if (s->obstacle.code == MU_E_UNSUPPORTED ||
-        (s->obstacle.code < 0 && !is_forced(req))) {
-        plug_refuse(s->host, x, 409, "Not all masters can check such credentials: %s.%s",
-                    s->obstacle.text,
-                    s->obstacle.code == MU_E_UNSUPPORTED
-                        ? ""
-                        : " If no older master will come back, add --force.");
-        return;
-    }
-    idn_book_set(&s->book, &s->book.policy.masters, IDN_MASTERS_ABLE,
-                 s->host->wall_ms(s->host));
-    if (s->book.policy.shared.value == IDN_SHARED_WANTED) {
-        set_shared(s, IDN_SHARED_GIVEN);
-    }
-    answer_later(s, x,
-                 mu_xstrdup("Each host gets a credential of its own. 'muster credential "
-                            "list' shows the progress."));
 }
 
 static void
@@ -266,8 +227,7 @@ on_revoke(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
                                   : "several credentials");
         return;
     }
-    int shared = s->book.policy.shared.value;
-    bool is_known = shared == IDN_SHARED_GIVEN || shared == IDN_SHARED_WANTED;
+    bool is_known = s->book.policy.shared.value == IDN_SHARED_GIVEN;
     idn_book_revoke(&s->book, found, s->host->wall_ms(s->host));
     answer_later(s, x,
                  mu_xasprintf("The credential %s of %s is revoked. The host needs a new "
@@ -281,8 +241,6 @@ int idn_routes_add(struct identities *s, struct mu_error *err)
     static const struct plug_route routes[] = {
         {"GET", IDN_PATH, MU_ACTION_READ, PLUG_AT_LEADER, on_list},
         {"POST", IDN_PATH "/end-shared", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_end_shared},
-        {"POST", IDN_PATH "/share", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_share},
-        {"POST", IDN_PATH "/separate", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_separate},
         {"DELETE", IDN_PATH "/hosts/{host}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_revoke},
     };
     const struct plug_route_table table = {PLUG_ROWS(routes), .arg = s,
@@ -301,18 +259,10 @@ static void tell(const struct mu_problem_reader *reader, const char *key, char *
 
 static char *advise(struct identities *s)
 {
-    if (s->book.policy.shared.value == IDN_SHARED_WANTED) {
-        return mu_xstrdup("all agents share one credential, so a removed host can come "
-                          "back: run 'muster credential separate'");
-    }
     if (!idn_wants_own(&s->book)) {
         return mu_xasprintf("hosts get credentials of their own when all masters can "
-                            "check them: %s%s",
-                            s->obstacle.code < 0 ? s->obstacle.text : "the leader asks",
-                            s->obstacle.code == MU_E_UNAVAILABLE
-                                ? ". If no older master will come back, run 'muster "
-                                  "credential separate --force'"
-                                : "");
+                            "check them: %s",
+                            s->obstacle.code < 0 ? s->obstacle.text : "the leader asks");
     }
     CENSUS(c, s, NULL);
     if (c.dependent > 0) {
@@ -327,7 +277,6 @@ static char *advise(struct identities *s)
 void idn_tell_problems(void *instance, const struct mu_problem_reader *reader)
 {
     struct identities *s = instance;
-    int shared = s->book.policy.shared.value;
     if (!s->leads) {
         return;
     }
@@ -337,8 +286,7 @@ void idn_tell_problems(void *instance, const struct mu_problem_reader *reader)
             tell(reader, "credentials/masters",
                  mu_xasprintf("%s. As the leader, it would refuse the hosts that have "
                               "credentials of their own, and accept the shared one: "
-                              "upgrade it, or run 'muster "
-                              "credential share'",
+                              "change its flags",
                               s->obstacle.text));
         }
     }
@@ -348,7 +296,7 @@ void idn_tell_problems(void *instance, const struct mu_problem_reader *reader)
                           s->stored.trouble.text));
     }
     if (!reader->is_survey && reader->principal != NULL &&
-        (shared == IDN_SHARED_GIVEN || shared == IDN_SHARED_WANTED) &&
+        s->book.policy.shared.value == IDN_SHARED_GIVEN &&
         s->host->may(s->host, reader->principal, MU_ACTION_CHANGE, NULL)) {
         tell(reader, PLUG_KEY_ADVICE "credentials", advise(s));
     }

@@ -28,19 +28,10 @@ bool idn_is_shared(const char *principal)
     return principal != NULL && strcmp(principal, PLUG_SHARED_NAME) == 0;
 }
 
-bool idn_wants_shared(const struct idn_book *b)
-{
-    /* An older master may become the leader. */
-    return b->policy.shared.value == IDN_SHARED_WANTED ||
-           (b->policy.shared.value != IDN_SHARED_ENDED &&
-            (b->policy.masters.value == IDN_MASTERS_MIXED ||
-             b->policy.masters.value == IDN_MASTERS_AWAITED));
-}
-
 bool idn_wants_own(const struct idn_book *b)
 {
     return b->policy.shared.value == IDN_SHARED_ENDED ||
-           (b->policy.masters.value == IDN_MASTERS_ABLE && !idn_wants_shared(b));
+           b->policy.masters.value == IDN_MASTERS_ABLE;
 }
 
 static bool is_same_name(const char *a, const char *b)
@@ -85,7 +76,7 @@ static bool is_closed_to_shared(const struct idn_book *b,
                                 const struct idn_record *r,
                                 const struct idn_place *p)
 {
-    return p != NULL && !idn_wants_shared(b) && (p->is_proven || r->is_revoked);
+    return p != NULL && (p->is_proven || r->is_revoked);
 }
 
 static bool may_share(const struct idn_world *w, const struct plug_agent_claim *c)
@@ -231,7 +222,7 @@ bool idn_is_locked_out(const struct idn_world *w, const char *agent_id)
     const struct idn_record *owner = mu_map_get(&w->book->owners, agent_id);
     return owner != NULL && owner->is_revoked &&
            idn_place_of(owner, agent_id)->is_proven && !w->awaits_store &&
-           !idn_wants_shared(w->book) &&
+
            idn_standing(w, agent_id).presence != PLUG_AGENT_CONNECTED;
 }
 

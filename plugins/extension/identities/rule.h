@@ -17,8 +17,6 @@ struct idn_world {
 
 struct plug_standing idn_standing(const struct idn_world *w, const char *agent_id);
 bool idn_is_shared(const char *principal);
-/* Shall all hosts go back to the shared credential? */
-bool idn_wants_shared(const struct idn_book *b);
 /* Do hosts get credentials of their own? */
 bool idn_wants_own(const struct idn_book *b);
 /* Is this the name of the record, or of one of its agents? */

@@ -14,7 +14,7 @@
  * "claim" (join_tokens.h). A POST with {"token", "check": true} leaves the token as it
  * is. It gets {"host", "is_master", "address": the sender's, "roster" if there is one}.
  *
- * A command that knows the credentials of hosts sends "identities": true. With "check",
+ * With "check",
  * a member sends its "secret" and its "hostname", and gets "needs_credential". An agent's
  * answer has "no_gateway", and its new "secret", which is also in member.json.
  */
@@ -143,22 +143,10 @@ static bool needs_credential(const struct join_server *s,
            ids.calls->needs_another(ids.instance, secret, hostname, who->is_no_gateway);
 }
 
-static bool is_older_master(const struct join_invitation *who, const json_t *body)
-{
-    return who->is_master && !json_is_true(json_object_get(body, "identities"));
-}
-
 /* Return why the credentials of hosts forbid this join, or NULL. */
 static const char *find_conflict(struct plug_identities ids,
-                                 const struct join_invitation *who,
-                                 const json_t *body)
+                                 const struct join_invitation *who)
 {
-    if (is_older_master(who, body) && ids.calls != NULL &&
-        ids.calls->revocation(ids.instance, PLUG_SHARED_NAME) != NULL) {
-        return "this host's Muster is too old to refuse the shared credential, which is "
-               "revoked; upgrade it, or run 'muster credential share', and use the same "
-               "token again";
-    }
     if (who->is_no_gateway &&
         (ids.calls == NULL || !ids.calls->can_issue(ids.instance))) {
         return "the token has --no-gateway, but hosts share one credential, which opens "
@@ -205,12 +193,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     json_auto_t *reply = NULL;
     int64_t now = h->wall_ms(h) / 1000;
     int status = join_token_claim(s->tokens, token, claim, true, now, &who, &err);
-    /* A command that sends no claim would set up a master that knows no other one. */
-    bool is_too_old = who.is_master && claim == NULL && roster_dir_is_managed(s->dir);
-    const struct plug_identities ids = plug_identities_find(h);
-    const char *conflict = find_conflict(ids, &who, body);
+    const char *conflict = find_conflict(plug_identities_find(h), &who);
     /* A join that fails must leave its token for the next try. */
-    int signing = status == 0 && !is_check && !is_too_old && conflict == NULL
+    int signing = status == 0 && !is_check && conflict == NULL
                       ? sign(s, &who, req->peer, key, &reply, &err)
                       : 0;
     if (reply != NULL) {
@@ -226,11 +211,6 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         json_object_set_new(offer, "needs_credential",
                             json_boolean(needs_credential(s, &who, body)));
         plug_reply(s->host, x, 200, offer);
-    } else if (is_too_old) {
-        plug_refuse(
-            s->host, x, 409,
-            "this host's Muster is too old to be a master of a cluster that 'muster "
-            "init --start' has made; upgrade it, and use the same token again");
     } else if (conflict != NULL) {
         plug_refuse(s->host, x, 409, "%s", conflict);
     } else if (signing < 0) {
@@ -242,8 +222,6 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                who.host, who.is_master ? "master" : "agent", req->peer);
         if (!who.is_master) {
             give_secret(s, token, &who, reply);
-        } else if (is_older_master(&who, body) && ids.calls != NULL) {
-            ids.calls->await_older_master(ids.instance);
         }
         plug_reply(s->host, x, 200, mu_steal(&reply));
     }

@@ -96,6 +96,7 @@ static void a_refused_agent_is_listed_until_it_is_upgraded_or_gives_up(void **st
     kit_expect(&k, connect_as(&k, NULL, "0.5.0"), MU_MSG_REFUSED);
     assert_int_equal(count_refused(&k), 1);
     kit_wait(&k, 90000);
+    (void)kit_subscribe(&k, "any"); /* an event tells the master the time */
     assert_int_equal(count_refused(&k), 0);
     kit_expect(&k, connect_as(&k, NULL, "0.5.0"), MU_MSG_REFUSED);
     kit_expect(&k, connect_as(&k, NULL, "0.6.0"), MU_MSG_REGISTERED);
