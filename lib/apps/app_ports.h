@@ -81,4 +81,20 @@ plug_port_in_version(const struct mu_app *app, size_t index, const struct mu_app
     return plug_port_find(app, plug_port_at(version, index).name) < 0 ? (int)index : -1;
 }
 
+/* The container's TCP port to which gateways lead this entry's clients, or 0. */
+static inline uint16_t plug_gateway_target(const struct mu_app *def,
+                                           const struct mu_exposed *e)
+{
+    bool is_udp = e->protocol != NULL && strcmp(e->protocol, "udp") == 0;
+    if (is_udp || (e->host == NULL && e->public_port == 0)) {
+        return 0;
+    }
+    int index = plug_exposed_port(def, e);
+    if (index < 0) {
+        return 0;
+    }
+    const struct plug_port port = plug_port_at(def, (size_t)index);
+    return port.has_tcp ? port.container_port : 0;
+}
+
 #endif

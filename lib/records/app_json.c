@@ -12,6 +12,7 @@
 #include "domain/linux_info.h"
 #include "domain/texts.h"
 #include "records/app_extra_json.h"
+#include "records/migrate/definitions.h"
 #include "records/pod_json.h"
 
 /* ---- persistent volumes ---- */
@@ -278,29 +279,6 @@ static char *loopback_name(const struct mu_exposed *e)
                         texts_equal(e->protocol, "udp") ? "udp" : "tcp");
 }
 
-/* Releases up to 0.6.0 begin the options of an entry with a password with this. */
-#define CLOSED_OPTIONS "{\"allowFrom\":[\"100::\"],"
-
-static bool has_password(const char *options)
-{
-    return strstr(options, "\"basicAuth\":") != NULL;
-}
-
-static void
-exposed_options_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
-{
-    struct mu_pairs stored = {0};
-    size_t len = strlen(CLOSED_OPTIONS);
-    mu_pairs_decode(r, o, "exposed_options", &stored);
-    for (size_t i = 0; i < stored.count; i++) {
-        const char *json = stored.v[i].value;
-        bool is_closed = has_password(json) && strncmp(json, CLOSED_OPTIONS, len) == 0;
-        mu_auto_free char *opened = is_closed ? mu_xasprintf("{%s", json + len) : NULL;
-        mu_pairs_add(&a->exposed_options, stored.v[i].key, is_closed ? opened : json);
-    }
-    mu_pairs_release(&stored);
-}
-
 static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
 {
     if (a->exposed_count == 0) {
@@ -334,9 +312,8 @@ static void exposed_encode(struct mu_jw *w, const struct mu_app *a)
 
 static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
 {
-    const char *list = mu_jv_get(o, "guarded") != NULL ? "guarded" : "exposed";
-    exposed_options_decode(r, o, a);
-    mu_jv_foreach(item, mu_jr_array(r, o, list))
+    mu_pairs_decode(r, o, "exposed_options", &a->exposed_options);
+    mu_jv_foreach(item, mu_jr_array(r, o, migrate_exposed_key(o)))
     {
         struct mu_exposed *e = mu_app_add_exposed(a);
         e->port_name = mu_jr_strdup(r, item, "name");
@@ -592,10 +569,6 @@ static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     a->direct_clients = mu_jr_bool(r, o, "direct_clients");
 }
 
-/* Releases up to 0.6.0 store the ids of pods and of apps with volumes under other keys.
- */
-static const char *const id_members[] = {"id", "pod_id", "tied_id", "lending_id"};
-
 void app_encode_members(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_kv_string(w, "id", a->id);
@@ -670,10 +643,7 @@ void app_encode(struct mu_jw *w, const struct mu_app *a)
 
 struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
 {
-    const char *id = NULL;
-    for (size_t i = 0; i < sizeof(id_members) / sizeof(id_members[0]); i++) {
-        id = id != NULL ? id : mu_jr_string(r, o, id_members[i]);
-    }
+    const char *id = migrate_app_id(r, o);
     if (id == NULL) {
         mu_jr_fail(r, "id", "an app needs one");
         return NULL;
@@ -743,5 +713,6 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
         mu_app_unref(a);
         return NULL;
     }
+    migrate_app(a);
     return a;
 }

@@ -5,7 +5,6 @@
 #include "apps/app_network.h"
 #include "apps/app_of_task.h"
 #include "apps/app_secrets.h"
-#include "apps/applying/owners.h"
 #include "apps/secret_names.h"
 #include "apps/task_files.h"
 #include "apps/task_key.h"
@@ -45,18 +44,6 @@ static struct mu_app *present_app(const struct mu_core *core, const char *id)
 }
 
 /* ---- stored definitions that a change would steer ---- */
-
-/* A CLI before 0.5.0 stores a retired owner without `networks`, which means the host's.
- * No task uses that network, so it must not lock the group out of its volumes. A new
- * definition gets no such exception. */
-static int stored_verdict(const struct plug_case *c, const struct mu_app *app)
-{
-    struct mu_app judged = *app; /* borrows all fields */
-    if (!c->is_job && plug_is_older_retired_owner(app)) {
-        judged.network_mode = MU_APP_NET_NONE;
-    }
-    return plug_verdict(c, &judged);
-}
 
 struct steering {
     const struct plug_viewer *v;
@@ -101,8 +88,7 @@ static void judge_steered(struct steering *s,
                                 .why = &why,
                                 .lead = is_itself ? IS_NOT_YOURS : NULL,
                                 .is_stored = true};
-    int status =
-        like != NULL ? plug_verdict_like(&c, app, like) : stored_verdict(&c, app);
+    int status = like != NULL ? plug_verdict_like(&c, app, like) : plug_verdict(&c, app);
     /* Another group may use this group's data or secrets without locking it out. */
     bool sets_program = plug_same_text((like != NULL ? like : app)->id, s->app_id);
     if (status == 0 && (!sets_program || plug_has_only_own(s->v, app, &why))) {
@@ -341,8 +327,8 @@ int plug_wall_app_refusal(const struct plug_viewer *v,
     const struct plug_case c = {
         .v = v, .id = app->id, .why = &why, .lead = REACHES_TOO_FAR};
     /* Advice is of no use if the app belongs to the administrators. */
-    bool is_own = had == NULL ||
-                  stored_verdict(&(struct plug_case){.v = v, .id = app->id}, had) == 0;
+    bool is_own =
+        had == NULL || plug_verdict(&(struct plug_case){.v = v, .id = app->id}, had) == 0;
     int status =
         is_own ? role_refusal(&c, plug_verdict(&c, app), app, had, NULL, out) : 0;
     if (status != 0) {

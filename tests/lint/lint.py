@@ -33,7 +33,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/apps/port_check.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
-                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/applying/owners.h",
+                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/mounts/writes.h", "lib/apps/applying/owners.h",
                      "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
@@ -43,6 +43,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",
                      "lib/apps/compose/codec_write.h", "lib/apps/compose/derive.h", "lib/apps/compose/volumes.h", "lib/apps/image_repository.h",
                      "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/distant_view.h", "lib/peers/versions.h", "lib/views/runtimes.h",
+                     "lib/records/migrate/descriptions.h", "lib/records/migrate/outcomes.h",
                      "lib/views/plugin_view.h", "lib/apps/app_engine.h", "lib/views/free_space.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
@@ -199,6 +200,7 @@ CALL = re.compile(r"(?<![\w.>])(" + "|".join(sorted(BANNED, key=len, reverse=Tru
 # Programs read members, and people read sentences. Only these files may search a text for two words.
 MAY_MATCH_WORDS = {
     "lib/peers/older/words.c": "Muster 0.2.0 and older",
+    "lib/records/migrate/outcomes.c": "records of earlier releases",
     # The others match the texts of other programs.
     "cli/translate/mounts.c": "the PEM header of a private key",
     "cli/translate/stored/docker_config.c": "Docker's credential helpers",

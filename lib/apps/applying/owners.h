@@ -20,16 +20,4 @@ static inline bool plug_only_owns_volumes(const struct mu_app *app)
     return plug_is_volume_owner(app) && (app->holds_only || app->instances == 0);
 }
 
-/* A CLI before 0.5.0 writes a retired owner without `networks`, which means the host's.
- * It has an image and persistent volumes, and nothing else of a service. */
-static inline bool plug_is_older_retired_owner(const struct mu_app *app)
-{
-    size_t mounts = app->volumes.count + app->borrows.count + app->externals.count +
-                    app->files.count + app->fetch.count;
-    size_t settings = app->args.count + app->env.count + app->secrets.count +
-                      app->parameters.count + app->port_count + app->checks.count;
-    return plug_is_retired_owner(app) && app->network_mode == MU_APP_NET_HOST &&
-           app->pod == NULL && app->cmd == NULL && mounts + settings == 0;
-}
-
 #endif

@@ -1,8 +1,8 @@
-/* The labels, names and sizes with which versions before 0.6.0 describe a Compose
- * project.
+/* The labels, names and sizes that tell what belongs to a Compose project.
  *
- * The CLI still writes them, for older hosts. Only the files of this directory read them,
- * and only for what no description states. Lint enforces that. Pure. */
+ * Tasks, jobs and kept volumes have no description, so the CLI writes these too. Only the
+ * files of this directory read them, and only for what no description states. Lint
+ * enforces that. Pure. */
 #ifndef PLUG_COMPOSE_CONVENTIONS_H
 #define PLUG_COMPOSE_CONVENTIONS_H
 

@@ -102,7 +102,8 @@ struct derivation {
 };
 
 /* Writers that were allowed once stay allowed for the same data, so that a rollback or a
- * script can return to them. An older client also cannot repeat `shared: false`. */
+ * script can return to them. A client without descriptions cannot repeat `shared: false`.
+ */
 static void inherit_sharing(const struct mu_compose_mount *before,
                             bool is_described,
                             struct mu_compose_mount *e)
@@ -273,7 +274,8 @@ struct mu_compose *plug_compose_derive(const struct mu_app *app,
     } else {
         derive_identity(app, d.out);
     }
-    /* An older client, or a checkout without git, neither renames nor moves the project.
+    /* A client without descriptions, or a checkout without git, neither renames nor moves
+     * the project.
      */
     const struct mu_compose *before = earlier != NULL ? earlier->compose : NULL;
     if (before != NULL && d.out->project == NULL) {

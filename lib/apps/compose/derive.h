@@ -9,8 +9,7 @@
 
 /* Describe `app`, which replaces `earlier`. That may be NULL. The result has one entry
  * for each of the app's mounts, and for each moved path that it had. Its facts come from
- * the app's own description, or else from that of `earlier`, or else from the conventions
- * of older versions.
+ * the app's own description, or else from that of `earlier`, or else from conventions.h.
  *
  * The caller owns the result. It is NULL for an app without a sign of Compose. */
 struct mu_compose *plug_compose_derive(const struct mu_app *app,

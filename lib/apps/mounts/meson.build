@@ -1,3 +1,3 @@
 # The kit contains this library, so it may call only the kit's parts of lib/base and MU_API functions.
-plug_mounts = static_library('plug_mounts', 'mounts.c', 'parameters.c', '../compose/derive.c', '../compose/volumes.c', kwargs: lib_kwargs, link_with: [plug_map, mu_plain])
+plug_mounts = static_library('plug_mounts', 'mounts.c', 'parameters.c', 'writes.c', '../compose/derive.c', '../compose/volumes.c', kwargs: lib_kwargs, link_with: [plug_map, mu_plain])
 dep_mounts = declare_dependency(link_with: plug_mounts)

@@ -63,12 +63,6 @@ uint8_t plug_older_plain_end(const char *message, uint16_t *out)
     return is_of_command ? MU_END_OF_COMMAND : MU_END_OF_CONTAINER;
 }
 
-size_t plug_older_length_without_quota(const char *reason)
-{
-    const char *quota = strstr(reason, " (role ");
-    return quota != NULL ? (size_t)(quota - reason) : strlen(reason);
-}
-
 /* ---- refusals, waits and releases ---- */
 
 static bool has_beginning(const char *text, const char *words)
@@ -116,11 +110,6 @@ const char *plug_older_run_detail(const char *reason)
 bool plug_older_lacks_secrets_dir(const char *misfit)
 {
     return strstr(misfit, "--secrets_dir") != NULL;
-}
-
-bool plug_older_rollback_was_refused(const char *reason)
-{
-    return strstr(reason, "The rollback was refused") != NULL;
 }
 
 bool plug_is_marathon_pattern_fault(const char *fault)

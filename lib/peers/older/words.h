@@ -21,8 +21,6 @@ bool plug_older_wait_status(const char *message, uint16_t *out);
 /* If the message says no more than a wait status, return MU_END_OF_COMMAND or
  * MU_END_OF_CONTAINER and set *out. Otherwise return MU_END_UNKNOWN. */
 uint8_t plug_older_plain_end(const char *message, uint16_t *out);
-/* The length of the stored reason of a job's run, up to the numbers of a quota. */
-size_t plug_older_length_without_quota(const char *reason);
 
 /* ---- refusals, waits and releases ---- */
 
@@ -35,8 +33,6 @@ const char *plug_older_why_kind(const char *why);
 /* Return the member `detail` of a run with this reason, or NULL. */
 const char *plug_older_run_detail(const char *reason);
 bool plug_older_lacks_secrets_dir(const char *misfit);
-/* `reason` is that of a failed release. */
-bool plug_older_rollback_was_refused(const char *reason);
 
 /* Muster repeats Marathon's words for a text that does not match its pattern. Marathon
  * has no code for this fault, so these words serve as the code in all versions. */

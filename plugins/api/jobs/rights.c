@@ -9,7 +9,6 @@
 #include "containers/images/rights.h"
 #include "definitions/jobs/codec_job.h"
 #include "kit/texts.h"
-#include "peers/older/words.h"
 #include "rights/commands.h"
 #include "rights/job_rights.h"
 #include "rights/walls.h"
@@ -207,10 +206,8 @@ char *jap_visible_sentence(const struct plug_viewer *v,
                            const struct job_run_row *run,
                            const char *text)
 {
-    if (!v->sees_reasons) { /* an older leader has stored the quota inside the reason */
-        return mu_xstrndup(text, plug_older_length_without_quota(text));
-    }
-    bool has_quota = run->quota != NULL && run->quota[0] != '\0' && text[0] != '\0' &&
+    bool has_quota = v->sees_reasons && run->quota != NULL && run->quota[0] != '\0' &&
+                     text[0] != '\0' &&
                      text == (run->waits_for != NULL ? run->waits_for : run->reason);
     return has_quota ? mu_xasprintf("%.*s%s.", (int)strlen(text) - 1, text, run->quota)
                      : mu_xstrdup(text);

@@ -222,12 +222,6 @@ static struct mu_app *owner_of_kept_volumes(const struct division *d)
         }
         return owner;
     }
-    /* A CLI before 0.5.0 stores a retired owner with the host's network, which a deployer
-     * may not store again. */
-    if (plug_is_retired_owner(d->app) && owner->network_mode == MU_APP_NET_HOST &&
-        owner->port_count == 0) {
-        owner->network_mode = MU_APP_NET_NONE;
-    }
     owner->instances = 0;
     plug_compose_retire(owner);
     mu_volumes_release(&owner->volumes);

@@ -52,7 +52,6 @@ scheduler_sources = files(
     'machine/guards/losses.c',
     'machine/guards/runtimes.c',
     'machine/guards/sharing.c',
-    'machine/guards/undescribed.c',
     'machine/guards/writers.c',
     'machine/guards/writing.c',
     'machine/health/announce.c',

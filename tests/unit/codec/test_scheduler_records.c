@@ -159,7 +159,6 @@ static void scheduler_records_read_back_the_same(void **state)
     t->ports[0] = 31000;
     t->ports[1] = 65535;
     t->awaits_ports = true;
-    port_set_add(&t->answered, t->ports[0]);
     mu_pairs_add(&t->attributes, "rack", "r1");
     (void)containers_add(&t->containers,
                          (struct scheduler_container){.name = mu_xstrdup("c"),

@@ -1,6 +1,5 @@
 /* Due times, overlap, dependencies, and many jobs at once. The first due time of
  * job_every_minute() is 30 s after the world's beginning. */
-#include "peers/older/words.h"
 #include "world.h"
 
 static void a_run_is_created_at_its_due_time(void **state)
@@ -241,9 +240,6 @@ static void the_numbers_of_a_quota_are_stored_apart_from_the_reason(void **state
     assert_int_equal(r.state, JOB_RUN_MISSED);
     assert_has(r.reason, "more than the quota allows.");
     assert_string_equal(r.quota, " (role *: limit 0, 0 in use)");
-    /* Version 0.2.0 has stored both in one text. */
-    assert_int_equal(
-        plug_older_length_without_quota("allows (role a: limit 0, 0 in use)."), 6);
 }
 
 static void a_run_that_cannot_start_in_time_is_missed(void **state)

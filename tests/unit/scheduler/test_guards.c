@@ -182,6 +182,71 @@ static void a_label_alone_makes_no_service(void **state)
     }
 }
 
+/* Make the registry look as a release before 0.6.0 has left it. */
+static void remove_descriptions(void)
+{
+    mu_omap_foreach (e, &w->records) {
+        const struct scheduler_record *r = e->value;
+        if (r->app != NULL) {
+            mu_app_set_compose((struct mu_app *)(uintptr_t)r->app, NULL);
+        }
+    }
+}
+
+static void a_stopped_service_without_a_description_may_share_as_it_did(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t before[2], after[2];
+        int status;
+    } rows[] = {{{2, 0}, {2, 0}, 0},
+                {{1, 1}, {1, 1}, 0},
+                {{1, 0}, {2, 0}, MU_E_INVALID},
+                {{1, 0}, {1, 1}, MU_E_INVALID}};
+    const struct mu_command_request plain = {0}, forced = {.force = true};
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        const uint32_t *before = rows[i].before, *after = rows[i].after;
+        world_open(w);
+        assert_int_equal(
+            put_services(forced, service(ids[0], before[0], true),
+                         before[1] > 0 ? service(ids[1], before[1], true) : NULL),
+            0);
+        world_advance(w, 10000);
+        assert_int_equal(put_services(forced, service(ids[0], 0, true),
+                                      service(ids[1], 0, before[1] > 0)),
+                         0);
+        world_advance(w, 10000);
+        remove_descriptions();
+        size_t record_count = w->records.count;
+        world_crash(w);
+        world_advance(w, 10000);
+        assert_int_equal(w->records.count, record_count);
+        assert_int_equal(
+            put_services(plain, service(ids[0], after[0], true),
+                         after[1] > 0 ? service(ids[1], after[1], true) : NULL),
+            rows[i].status);
+        world_close(w);
+    }
+}
+
+static void a_service_that_gets_its_description_keeps_its_task(void **state)
+{
+    (void)state;
+    world_open(w);
+    deploy(w, service(ids[0], 1, true));
+    world_advance(w, 10000);
+    remove_descriptions();
+    size_t record_count = w->records.count;
+    world_crash(w);
+    world_advance(w, 10000);
+    assert_int_equal(
+        put_services((struct mu_command_request){0}, service(ids[0], 1, true), NULL), 0);
+    world_advance(w, 10000);
+    assert_int_equal(w->launched, 1);
+    assert_int_equal(w->records.count, record_count);
+    world_close(w);
+}
+
 static void a_failed_rename_returns_the_data_to_one_writer(void **state)
 {
     (void)state;
@@ -223,6 +288,8 @@ int main(void)
         cmocka_unit_test(no_sequence_of_changes_adds_a_writer),
         cmocka_unit_test(accepted_sharing_outlasts_the_versions_and_the_leader),
         cmocka_unit_test(a_label_alone_makes_no_service),
+        cmocka_unit_test(a_stopped_service_without_a_description_may_share_as_it_did),
+        cmocka_unit_test(a_service_that_gets_its_description_keeps_its_task),
         cmocka_unit_test(a_failed_rename_returns_the_data_to_one_writer),
         cmocka_unit_test(a_rollback_restores_a_pruned_service_that_shared_the_data),
         cmocka_unit_test(declared_sharing_survives_a_stop_and_a_start),

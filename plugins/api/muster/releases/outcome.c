@@ -11,7 +11,6 @@
 #include "master/app_row.h"
 #include "master/history.h"
 #include "master/leader.h"
-#include "peers/older/words.h"
 #include "releases/digests.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
@@ -181,12 +180,7 @@ static void write_failed_version(void *arg, const void *row)
     }
     mu_jw_kv_bool(w, "rolled_back", r->rollback_id != NULL);
     plug_kv_optional(w, "rollback", r->rollback_id);
-    /* An older leader has not stored who asked. Only a user rolls a paused release back.
-     * A release pauses if its definition says so, or if its rollback was refused. */
-    if (f->row->rollback == MU_ROLLBACK_AUTOMATIC ||
-        (f->row->rollback == MU_ROLLBACK_UNKNOWN && r->rollback_id != NULL &&
-         !f->row->app->release.pauses_on_failure &&
-         !plug_older_rollback_was_refused(r->reason))) {
+    if (f->row->rollback == MU_ROLLBACK_AUTOMATIC) {
         mu_jw_kv_bool(w, "automatic", true);
     }
     mu_jw_object_end(w);

@@ -151,8 +151,8 @@ struct scheduler_task_record {
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
     char *partner;          /* see launch/partners.h; NULL: none */
-    /* See health/listeners.h. `known_ports` is a copy of the app's list. Only a leader
-     * before 0.6.0 writes `answered`: published ports, by their numbers on gateways. */
+    /* See health/listeners.h. `known_ports` is a copy of the app's list. For
+     * `answered`, see records/migrate/outcomes.h. */
     bool awaits_ports, serves_early;
     struct port_set known_ports, answered;
 };

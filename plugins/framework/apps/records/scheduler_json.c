@@ -13,6 +13,7 @@
 #include "base/vec.h"
 #include "codec/check_json.h"
 #include "records/app_json.h"
+#include "records/migrate/outcomes.h"
 
 /* A mark is the record of a group, a tombstone or a callback (a URL that receives
  * events). The key of a callback contains a hash of its URL, because the URL may be too
@@ -197,7 +198,6 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     mu_jw_opt_true(w, "awaits_ports", t->awaits_ports);
     mu_jw_opt_true(w, "serves_early", t->serves_early);
     port_set_encode(w, "known_ports", &t->known_ports);
-    port_set_encode(w, "answered", &t->answered);
     containers_encode(w, &t->containers);
     mu_jw_opt_string(w, "home", t->home_id.s);
     mu_jw_opt_text(w, "partner", t->partner);
@@ -508,15 +508,6 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_object_end(w);
 }
 
-static void migrate_home_resources(struct mu_resources *resources)
-{
-    struct mu_resources bar = {0};
-    int rc = mu_resources_add_scalar(&bar, "muster_new_ports", "*", 1000, NULL);
-    rc = rc < 0 ? rc : mu_resources_subtract(resources, &bar, NULL);
-    (void)rc; /* most homes lack the resource */
-    mu_resources_release(&bar);
-}
-
 static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct mu_jv *o)
 {
     struct scheduler_home_record *h = mu_xcalloc(1, sizeof(*h));
@@ -695,6 +686,18 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->failure = failure != NULL ? release_failure_decode(r, failure) : NULL;
 }
 
+static void
+version_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_record *out)
+{
+    out->app = app_decode(r, o);
+    note_decode(r, o, &out->note);
+    struct scheduler_release_failure *f = out->note.failure;
+    if (r->status == 0 && f != NULL && !MU_ID_EMPTY(f->rollback_id) &&
+        f->rollback == MU_ROLLBACK_UNKNOWN) {
+        f->rollback = migrate_rollback(out->app, f->reason);
+    }
+}
+
 void scheduler_record_encode(struct mu_buf *out, const struct scheduler_record *rec)
 {
     struct mu_jw jw, *w = &jw;
@@ -787,8 +790,7 @@ int scheduler_record_decode(const char *key,
         rec.app = app_decode(r, o);
         break;
     case SCHED_REC_VERSION:
-        rec.app = app_decode(r, o);
-        note_decode(r, o, &rec.note);
+        version_decode(r, o, &rec);
         break;
     case SCHED_REC_DEPLOYMENT:
         rec.deployment = deployment_decode(r, o);

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "records/app_json.h"
+#include "records/migrate/outcomes.h"
 
 #define RECORD_FORMAT 1
 
@@ -245,6 +246,7 @@ run_record_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_run_record
     run->is_adopted = mu_jr_bool(r, o, "adopted");
     run->attempts = (uint32_t)mu_jr_uint(r, o, "attempts", UINT32_MAX);
     run->quota = mu_jr_strdup(r, o, "quota");
+    migrate_run_reason(run->reason, &run->quota, &run->detail_at);
     mu_jv_foreach(e, mu_jr_objects(r, o, "tasks"))
     {
         if (run->task_count == JOBS_ATTEMPTS_KEPT) {

@@ -9,6 +9,7 @@
 #include "apps/compose_service.h"
 #include "apps/image_repository.h"
 #include "apps/mounts/mounts.h"
+#include "apps/mounts/writes.h"
 #include "base/alloc.h"
 #include "machine/apps/same_task.h"
 #include "machine/deployments/changes.h"
@@ -208,7 +209,7 @@ static bool has_other_writer(const struct scheduler *s,
 {
     for (const struct mu_omap_entry *e = NULL;
          (e = writing_next_sibling(s, id, e)) != NULL;) {
-        if (writing_does(writing_next(p, e->value), m)) {
+        if (plug_writes(writing_next(p, e->value), m)) {
             return true;
         }
     }
@@ -273,7 +274,7 @@ static void find_losses_of_newcomer(const struct scheduler *s,
 /* Does a file add the service, or bring it back? */
 static bool is_newcomer(const struct proposal *p, const struct scheduler_change *c)
 {
-    return writing_has_instances(c->to) && plug_is_compose_service(c->to) &&
+    return plug_has_instances(c->to) && plug_is_compose_service(c->to) &&
            (c->from == NULL || plug_is_volume_owner(c->from)) &&
            writing_is_declared(p, c->app_id) && !p->command->is_rollback;
 }

@@ -5,7 +5,7 @@
 
 #include "apps/compose/derive.h"
 #include "apps/compose_service.h"
-#include "machine/guards/undescribed.h"
+#include "apps/mounts/writes.h"
 #include "machine/guards/writing.h"
 
 static const char *name_in_group(const char *id)
@@ -18,16 +18,9 @@ static const char *name_in_group(const char *id)
 /* One mount of a new definition. */
 struct shared_mount {
     const struct scheduler_change *change;
-    const struct sched_app *app; /* NULL: it is new */
     const struct plug_mount *data;
     struct mu_compose_mount *entry;
 };
-
-/* Versions from before 0.6.0 count once, because each description passes its facts on. */
-static bool migrates(const struct scheduler_change *c)
-{
-    return c->from != NULL && c->from->compose == NULL;
-}
 
 static void record_replicas(const struct shared_mount *m)
 {
@@ -35,16 +28,13 @@ static void record_replicas(const struct shared_mount *m)
     if (m->entry->sharing != MU_COMPOSE_SINGLE || from == NULL) {
         return;
     }
-    bool had_replicas =
-        (from->instances > 1 && writing_would(from, m->data)) ||
-        (migrates(m->change) && undescribed_had_replicas(m->app, m->data));
+    bool had_replicas = from->instances > 1 && plug_would_write(from, m->data);
     /* Replicas with their own volumes find them again. But one of them may have had no
      * host yet, and that must not block the start after a stop. */
-    bool stops_or_starts = m->change->to->instances == 0 || from->instances == 0;
+    bool stops = m->change->to->instances == 0;
     if (had_replicas && m->data->is_shared) {
         m->entry->sharing = MU_COMPOSE_SHARED;
-    } else if (had_replicas && stops_or_starts &&
-               m->entry->kind != MU_COMPOSE_ANONYMOUS) {
+    } else if (had_replicas && stops && m->entry->kind != MU_COMPOSE_ANONYMOUS) {
         m->entry->sharing = MU_COMPOSE_SEPARATE;
     }
 }
@@ -54,15 +44,14 @@ static void record_writers(const struct scheduler *s,
                            const struct shared_mount *m)
 {
     const char *id = m->change->app_id;
-    bool writes_now = writing_does(m->change->from, m->data);
+    bool writes_now = plug_writes(m->change->from, m->data);
     bool is_declared = writing_is_declared(p, id);
     for (const struct mu_omap_entry *e = NULL;
          (e = writing_next_sibling(s, id, e)) != NULL;) {
         const struct sched_app *other = e->value;
         bool is_in_same_file = is_declared && writing_is_declared(p, other->id) &&
-                               writing_would(writing_next(p, other), m->data);
-        if (is_in_same_file || (writes_now && writing_does(other->def, m->data)) ||
-            (migrates(m->change) && undescribed_have_shared(m->app, other, m->data))) {
+                               plug_would_write(writing_next(p, other), m->data);
+        if (is_in_same_file || (writes_now && plug_writes(other->def, m->data))) {
             plug_compose_add_writer(m->entry, name_in_group(other->id));
         }
     }
@@ -72,7 +61,7 @@ static void record_writers(const struct scheduler *s,
         size_t group_len = (size_t)(name_in_group(id) - id);
         if (c->from == NULL && c != m->change && strncmp(c->app_id, id, group_len) == 0 &&
             name_in_group(c->app_id) == c->app_id + group_len &&
-            writing_would(c->to, m->data)) {
+            plug_would_write(c->to, m->data)) {
             plug_compose_add_writer(m->entry, name_in_group(c->app_id));
         }
     }
@@ -86,9 +75,8 @@ static void record_change(const struct scheduler *s,
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct plug_mount *data = &mounts.v[i];
-        const struct shared_mount m = {c, app_get(s, c->app_id), data,
-                                       plug_compose_entry(next, data)};
-        if (writing_is_data(data) && m.entry != NULL) {
+        const struct shared_mount m = {c, data, plug_compose_entry(next, data)};
+        if (plug_is_written_data(data) && m.entry != NULL) {
             record_replicas(&m);
             record_writers(s, p, &m);
         }
@@ -123,7 +111,7 @@ void sharing_record_accepted(struct proposal *p)
             /* record_change() has made this description, so nobody shares it. */
             struct mu_compose_mount *e = plug_compose_entry(c->to->compose, &mounts.v[k]);
             if (e != NULL && e->sharing == MU_COMPOSE_SINGLE &&
-                writing_is_data(&mounts.v[k]) && mounts.v[k].is_shared) {
+                plug_is_written_data(&mounts.v[k]) && mounts.v[k].is_shared) {
                 e->sharing = MU_COMPOSE_SHARED;
             }
         }

@@ -6,6 +6,7 @@
 #include "apps/compose/wording.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
+#include "apps/mounts/writes.h"
 #include "base/alloc.h"
 #include "interfaces/role_check.h"
 #include "machine/deployments/changes.h"
@@ -24,7 +25,7 @@ static bool is_meant_for_many(const struct scheduler_change *c,
     if (plug_is_compose_service(c->to)) {
         return sharing_allows_replicas(c->to, m);
     }
-    return m->is_borrowed || (c->from->instances > 1 && writing_would(c->from, m));
+    return m->is_borrowed || (c->from->instances > 1 && plug_would_write(c->from, m));
 }
 
 static void find_second_instance(const struct scheduler_change *c, struct hazards *out)
@@ -32,7 +33,7 @@ static void find_second_instance(const struct scheduler_change *c, struct hazard
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct plug_mount *m = &mounts.v[i];
-        if (!writing_is_data(m) || !m->is_shared || is_meant_for_many(c, m)) {
+        if (!plug_is_written_data(m) || !m->is_shared || is_meant_for_many(c, m)) {
             continue;
         }
         bool is_service = plug_is_compose_service(c->to);
@@ -69,8 +70,8 @@ static bool find_split_volume(const struct scheduler_change *c, struct hazards *
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct plug_mount *m = &mounts.v[i];
-        if (m->kind != PLUG_MOUNT_DATA || !writing_is_data(m) || m->is_shared ||
-            sharing_allows_replicas(c->to, m) || !writing_would(c->from, m)) {
+        if (m->kind != PLUG_MOUNT_DATA || !plug_is_written_data(m) || m->is_shared ||
+            sharing_allows_replicas(c->to, m) || !plug_would_write(c->from, m)) {
             continue;
         }
         mu_auto_free char *text = mu_xasprintf(
@@ -160,13 +161,13 @@ static bool returns_to_sharing(const struct newcomer *n, const struct sched_app 
     }
     size_t own = changes_find(d->changes, d->change_count, n->change->app_id);
     size_t theirs = changes_find(d->changes, d->change_count, other->id);
-    if (own == d->change_count || !writing_does(d->changes[own].from, n->data)) {
+    if (own == d->change_count || !plug_writes(d->changes[own].from, n->data)) {
         return false;
     }
     if (theirs < d->change_count) {
-        return writing_does(d->changes[theirs].from, n->data);
+        return plug_writes(d->changes[theirs].from, n->data);
     }
-    return writing_does(other->def, n->data) && other->def->version_ms < d->version_ms;
+    return plug_writes(other->def, n->data) && other->def->version_ms < d->version_ms;
 }
 
 /* `writer` is a definition of `other`. */
@@ -182,7 +183,7 @@ static bool may_write_beside(const struct newcomer *n,
 static const struct mu_app *find_writing_version(const struct sched_app *a,
                                                  const struct plug_mount *data)
 {
-    if (writing_does(a->def, data)) {
+    if (plug_writes(a->def, data)) {
         return a->def;
     }
     const struct mu_app *seen = NULL;
@@ -192,7 +193,7 @@ static const struct mu_app *find_writing_version(const struct sched_app *a,
             continue;
         }
         seen = t->def;
-        if (writing_would(t->def, data)) {
+        if (plug_would_write(t->def, data)) {
             return t->def;
         }
     }
@@ -209,7 +210,7 @@ bool writers_conflict(const struct mu_app *app, const struct mu_app *other)
 {
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
     for (size_t i = 0; needs_data_alone(other) && i < mounts.count; i++) {
-        if (writing_is_data(&mounts.v[i]) && writing_would(other, &mounts.v[i])) {
+        if (plug_is_written_data(&mounts.v[i]) && plug_would_write(other, &mounts.v[i])) {
             return true;
         }
     }
@@ -221,14 +222,14 @@ static bool is_rival(const struct proposal *p,
                      const struct sched_app *other)
 {
     const struct mu_app *next = writing_next(p, other);
-    if (writing_does(next, n->data)) {
+    if (plug_writes(next, n->data)) {
         bool are_declared = writing_is_declared(p, n->change->app_id) &&
                             writing_is_declared(p, other->id);
         return needs_data_alone(next) && !are_declared &&
                !may_write_beside(n, other, next);
     }
     const struct mu_app *writer = find_writing_version(other, n->data);
-    if (!writing_has_instances(n->change->to) || !needs_data_alone(writer)) {
+    if (!plug_has_instances(n->change->to) || !needs_data_alone(writer)) {
         return false;
     }
     /* The data changes hands. A deployment and its rollback keep the two apart only if
@@ -236,7 +237,7 @@ static bool is_rival(const struct proposal *p,
     const struct deployment *d = p->deployment;
     bool is_ordered =
         changes_find(d->changes, d->change_count, other->id) < d->change_count &&
-        !writing_has_instances(next) && !writing_has_instances(n->change->from);
+        !plug_has_instances(next) && !plug_has_instances(n->change->from);
     return !is_ordered && !may_write_beside(n, other, writer);
 }
 
@@ -262,7 +263,7 @@ add_rival(struct proposal *p, const struct newcomer *n, const struct sched_app *
             ? plug_app_command(rival->def, "stop", rival->id)
             : plug_phrase_format("muster app scale %s 0", rival->id + 1);
     mu_auto_free char *advice =
-        writing_has_instances(rival->def)
+        plug_has_instances(rival->def)
             ? mu_xasprintf("If the data moves, first run '%s'. To share "
                            "it, deploy one Compose file in which both mount it.",
                            stop.s)
@@ -291,11 +292,12 @@ static void find_second_service(const struct scheduler *s,
     const struct deployment *undone = p->command->type == MU_CMD_DEPLOYMENT_STOP
                                           ? deployment_get(s, p->command->ids.v[0])
                                           : NULL;
-    bool starts = writing_has_instances(c->to) && !writing_has_instances(c->from);
+    bool starts = plug_has_instances(c->to) && !plug_has_instances(c->from);
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
         const struct newcomer n = {c, &mounts.v[i], undone};
-        if (!writing_is_data(n.data) || (!starts && writing_would(c->from, n.data))) {
+        if (!plug_is_written_data(n.data) ||
+            (!starts && plug_would_write(c->from, n.data))) {
             continue;
         }
         const struct sched_app *rival = find_rival(s, p, &n);

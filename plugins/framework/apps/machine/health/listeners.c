@@ -400,16 +400,7 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
 
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r)
 {
-    struct port_set *known = &t->app->listeners.known;
-    port_set_add_all(known, &r->known_ports);
-    /* A leader before 0.6.0 has stored the published ports that answered. */
-    for (size_t i = 0; i < t->def->exposed_count; i++) {
-        const struct mu_exposed *e = &t->def->exposed[i];
-        uint16_t port = readiness_gateway_target(t->def, e);
-        if (port != 0 && port_set_has(&r->answered, e->public_port)) {
-            port_set_add(known, port);
-        }
-    }
+    port_set_add_all(&t->app->listeners.known, &r->known_ports);
     if (r->awaits_ports) {
         task_edit_rare(t)->listeners.state = LISTENERS_AWAITED;
         task_edit_rare(t)->listeners.serves_early = r->serves_early;

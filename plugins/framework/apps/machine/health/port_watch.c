@@ -42,7 +42,7 @@ static void probe_port(struct port_watch *w, uint16_t port)
 static void probe_gateway_ports(struct port_watch *w, const struct mu_app *def)
 {
     for (size_t i = 0; i < def->exposed_count; i++) {
-        probe_port(w, readiness_gateway_target(def, &def->exposed[i]));
+        probe_port(w, plug_gateway_target(def, &def->exposed[i]));
     }
 }
 

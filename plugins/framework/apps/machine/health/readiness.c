@@ -11,20 +11,6 @@
 /* How firmly a definition says that its service has a TCP port. */
 enum port_claim { CLAIM_NONE, CLAIM_GUESSED, CLAIM_DECLARED, CLAIM_ON_GATEWAYS };
 
-uint16_t readiness_gateway_target(const struct mu_app *def, const struct mu_exposed *e)
-{
-    bool is_udp = e->protocol != NULL && strcmp(e->protocol, "udp") == 0;
-    if (is_udp || (e->host == NULL && e->public_port == 0)) {
-        return 0;
-    }
-    int index = plug_exposed_port(def, e);
-    if (index < 0) {
-        return 0;
-    }
-    const struct plug_port port = plug_port_at(def, (size_t)index);
-    return port.has_tcp ? port.container_port : 0;
-}
-
 static uint16_t tcp_port_at(const struct mu_app *def, size_t index)
 {
     const struct plug_port port = plug_port_at(def, index);
@@ -34,7 +20,7 @@ static uint16_t tcp_port_at(const struct mu_app *def, size_t index)
 static enum port_claim claim_on(const struct mu_app *def, uint16_t port)
 {
     for (size_t i = 0; i < def->exposed_count; i++) {
-        if (readiness_gateway_target(def, &def->exposed[i]) == port) {
+        if (plug_gateway_target(def, &def->exposed[i]) == port) {
             return CLAIM_ON_GATEWAYS;
         }
     }
@@ -71,7 +57,7 @@ void readiness_keep_telling(const struct mu_app *def, struct port_set *open)
 uint16_t readiness_closed_domain(const struct mu_app *def, const struct port_set *open)
 {
     for (size_t i = 0; i < def->exposed_count; i++) {
-        uint16_t port = readiness_gateway_target(def, &def->exposed[i]);
+        uint16_t port = plug_gateway_target(def, &def->exposed[i]);
         if (def->exposed[i].host != NULL && port != 0 && !port_set_has(open, port)) {
             return port;
         }
@@ -84,7 +70,7 @@ static bool has_answered(const struct readiness_facts *f, uint16_t public_port)
     const struct mu_app *old = f->former_def;
     for (size_t i = 0; public_port != 0 && i < old->exposed_count; i++) {
         if (old->exposed[i].public_port == public_port &&
-            port_set_has(f->former, readiness_gateway_target(old, &old->exposed[i]))) {
+            port_set_has(f->former, plug_gateway_target(old, &old->exposed[i]))) {
             return true;
         }
     }
@@ -96,7 +82,7 @@ static uint16_t find_closed_published(const struct readiness_facts *f)
 {
     for (size_t i = 0; i < f->def->exposed_count; i++) {
         const struct mu_exposed *e = &f->def->exposed[i];
-        uint16_t port = readiness_gateway_target(f->def, e);
+        uint16_t port = plug_gateway_target(f->def, e);
         if (port != 0 && !port_set_has(f->open, port) &&
             has_answered(f, e->public_port)) {
             return port;

@@ -49,8 +49,6 @@ struct readiness {
 struct readiness readiness_judge(const struct readiness_facts *f);
 /* The port of a domain that is not in `open`, or 0. */
 uint16_t readiness_closed_domain(const struct mu_app *def, const struct port_set *open);
-/* The container's TCP port to which gateways lead this entry's clients, or 0. */
-uint16_t readiness_gateway_target(const struct mu_app *def, const struct mu_exposed *e);
 bool readiness_is_on_gateways(const struct mu_app *def, uint16_t port);
 /* Remove the ports that say nothing about the next instance of def. */
 void readiness_keep_telling(const struct mu_app *def, struct port_set *open);

@@ -20,6 +20,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
+#include "machine/guards/writing.h"
 #include "machine/health/replacements.h"
 #include "machine/health/results.h"
 #include "machine/homes/homes.h"
@@ -38,6 +39,8 @@
 #include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
+#include "records/migrate/descriptions.h"
+#include "records/migrate/outcomes.h"
 
 #define LOAD_RETRY_MS 1000u
 
@@ -255,6 +258,31 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
     }
 }
 
+static struct migrate_history history_of(const struct sched_app *a)
+{
+    return (struct migrate_history){a->versions.v, a->versions.count,
+                                    a->releases.count > 0 &&
+                                        a->releases.v[0].number <= 1};
+}
+
+static void describe_service(struct scheduler *s, struct sched_app *a)
+{
+    struct {
+        struct migrate_history *v;
+        size_t count, cap;
+    } siblings = {0};
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, a->id, e)) != NULL;) {
+        MU_VEC_PUSH(&siblings, history_of(e->value));
+    }
+    releases_settle(a); /* for their numbers */
+    const struct migrate_history own = history_of(a);
+    /* No view has shown the definition yet, so it may still change. */
+    mu_app_set_compose((struct mu_app *)(uintptr_t)a->def,
+                       migrate_describe(a->def, &own, siblings.v, siblings.count));
+    MU_VEC_RELEASE(&siblings);
+}
+
 /* Connect the records other than those of tasks. */
 static void begin_tasks(struct scheduler *s)
 {
@@ -271,9 +299,12 @@ static void begin_tasks(struct scheduler *s)
         }
     }
     mu_omap_foreach (e, &s->apps) {
-        const struct app_versions *all = &((const struct sched_app *)e->value)->versions;
-        for (size_t i = 0; i < all->count; i++) {
-            see_version(s, all->v[i]->version_ms);
+        struct sched_app *a = e->value;
+        for (size_t i = 0; i < a->versions.count; i++) {
+            see_version(s, a->versions.v[i]->version_ms);
+        }
+        if (a->def != NULL && migrate_lacks_description(a->def)) {
+            describe_service(s, a);
         }
     }
 }
@@ -320,6 +351,13 @@ static void resolve_task(struct scheduler *s,
     t->is_old = wanted_is_old(t);
     see_version(s, t->version_ms);
     listeners_load(t, r);
+    for (size_t i = 0; i < t->def->exposed_count; i++) {
+        uint16_t port = migrate_answered_port(t->def, &t->def->exposed[i], r->answered.v,
+                                              r->answered.count);
+        if (port != 0) {
+            port_set_add(&t->app->listeners.known, port);
+        }
+    }
     results_restore(t);
     task_touch(s, t);
     replacements_restore_task(t);
