@@ -9,7 +9,7 @@
 
 void mrt_compose_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app);
 void mrt_compose_keep(struct mu_app *app, const struct mu_app *stored);
-/* A definition from before 0.6.0 is shown with a derived description. */
+/* A definition that has no description is shown with a derived one. */
 void mrt_compose_write(struct mu_jw *w, const struct mu_app *app);
 
 #endif

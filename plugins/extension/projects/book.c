@@ -475,7 +475,6 @@ void prj_release_record_flaw(struct prj_release *r, const char *id)
     if (id != NULL && !plug_is_listed(&r->unready, id)) {
         mu_strings_add(&r->unready, id);
     }
-    /* Older clients show only this sentence. */
     free(r->reason);
     if (r->unready.count == 0) {
         r->reason = mu_xstrdup("It stays deployed, but its command reported an error.");

@@ -343,7 +343,7 @@ static void find_earlier_secrets(const struct way_back *w, struct mu_pairs *out)
             mu_pairs_set(out, r->secrets.v[k].name, r->secrets.v[k].before);
         }
     }
-    /* `muster secret set` and older clients leave their trace only in the apps' pins. */
+    /* `muster secret set` leaves its trace only in the apps' pins. */
     for (size_t i = 0; !w->is_automatic && i < w->plan->apps.count; i++) {
         const struct prj_app_step *s = &w->plan->apps.v[i];
         size_t count =

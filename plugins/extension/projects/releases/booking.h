@@ -20,7 +20,7 @@ typedef void (*rel_release_cb)(void *arg,
                                const struct prj_book *b,
                                struct prj_release *release);
 void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, void *arg);
-/* Has an older client deployed to the project since the record was made? */
+/* Has a deploy without a record changed the project since this one was made? */
 bool rel_booking_is_outdated(const struct rel_record *r);
 /* Lend the recorded origin of an app or job. NULL: there is none. */
 const char *rel_booking_origin(struct prj *p, const char *id);
