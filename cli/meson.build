@@ -182,7 +182,6 @@ cli_sources = files(
     'images/reuse/history.c',
     'images/reuse/inputs.c',
     'images/reuse/kept_bases.c',
-    'images/reuse/unrecorded_bases.c',
     'images/reuse/pinned_order.c',
     'images/upload.c',
     'jobs/changes.c',

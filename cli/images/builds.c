@@ -15,7 +15,6 @@
 #include "cli/images/reuse/inputs.h"
 #include "cli/images/reuse/kept_bases.h"
 #include "cli/images/reuse/pinned_order.h"
-#include "cli/images/reuse/unrecorded_bases.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
 #include "containers/images/built.h"
@@ -381,79 +380,22 @@ struct base_history {
     const char *unknown; /* a base whose digest in `current` nobody knows, or NULL */
 };
 
-/* Return a list of digests for each base. With `known`, a text of unrecorded_bases.h,
- * they include more than the builder's present one. */
-static json_t *guess_bases(struct cli_session *s,
-                           const struct cli_images *all,
-                           const struct cli_planned_build *b,
-                           const char *known)
+/* The record of a stored image may name no bases. That matters to a service with data. */
+static void find_unknown_base(struct cli_session *s,
+                              const struct cli_images *all,
+                              const struct cli_planned_build *b,
+                              struct base_history *h)
 {
-    const struct cli_base_search search = search_for_bases(all, b);
-    json_t *guesses = json_array();
-    for (size_t i = 0; i < b->inputs.bases.count; i++) {
-        const char *name = b->inputs.bases.v[i];
-        struct cli_base base =
-            cli_base_identify(s, &search, name, NULL, CLI_BASE_OF_BUILDER);
-        json_t *list = json_pack("[s*]", base.digest);
-        (void)json_array_append_new(guesses, list);
-        if (known == NULL || base.is_local || strchr(name, '@') != NULL) {
-            continue;
-        }
-        base = cli_base_identify(s, &search, name, NULL, CLI_BASE_OF_REGISTRY);
-        /* NULL is not appended. */
-        (void)json_array_append_new(list, json_string(base.digest));
-        cli_unrecorded_add_guesses(known, name, list);
-    }
-    return guesses;
-}
-
-/* Returns false if the files have changed, or if no guess is right. */
-static bool recover_bases_by_digest(struct cli_session *s,
-                                    const struct cli_images *all,
-                                    const struct cli_planned_build *b,
-                                    const struct base_history *h,
-                                    bool searches)
-{
-    const json_t *inputs =
-        json_object_get(json_object_get(h->current, "build"), "inputs");
-    if (b->inputs.obstacle != NULL || json_object_size(inputs) == 0) {
-        return false;
-    }
-    const struct digest start = hash_without_bases(b);
-    mu_auto_free char *known = searches ? cli_unrecorded_list_known(s) : NULL;
-    json_auto_t *guesses = guess_bases(s, all, b, known);
-    json_auto_t *found = cli_unrecorded_match(&start, guesses, inputs);
-    for (size_t i = 0; i < json_array_size(found); i++) {
-        (void)json_object_set(h->kept, b->inputs.bases.v[i], json_array_get(found, i));
-    }
-    return found != NULL;
-}
-
-/* An older client has recorded no bases. Add those to h->kept that can be proven. */
-static void recover_bases(struct cli_session *s,
-                          const struct cli_images *all,
-                          const struct cli_planned_build *b,
-                          struct base_history *h)
-{
-    if (h->current == NULL || cli_bases_of(h->current, CLI_REGISTRY_BASES) != NULL ||
-        b->inputs.bases.count == 0 || recover_bases_by_digest(s, all, b, h, false) ||
-        recover_bases_by_digest(s, all, b, h, true)) {
+    if (!h->has_data || h->current == NULL ||
+        cli_bases_of(h->current, CLI_REGISTRY_BASES) != NULL) {
         return;
     }
     const struct cli_base_search search = search_for_bases(all, b);
-    for (size_t i = 0; h->has_data && i < b->inputs.bases.count; i++) {
+    for (size_t i = 0; i < b->inputs.bases.count; i++) {
         const char *name = b->inputs.bases.v[i];
         const struct cli_base base =
             cli_base_identify(s, &search, name, NULL, CLI_BASE_OF_BUILDER);
-        if (strchr(name, '@') != NULL || (base.is_local && !base.is_doubtful)) {
-            continue;
-        }
-        mu_auto_free char *pinned =
-            base.digest != NULL ? mu_xasprintf("%s@%s", name, base.digest) : NULL;
-        if (pinned != NULL && cli_unrecorded_is_below(s, pinned, b->platform,
-                                                      cli_text(h->current, "image_id"))) {
-            (void)json_object_set_new(h->kept, name, json_string(base.digest));
-        } else {
+        if (strchr(name, '@') == NULL && (!base.is_local || base.is_doubtful)) {
             h->unknown = name;
         }
     }
@@ -518,13 +460,13 @@ static int check_unknown_base(struct cli_session *s,
     if (is_asked || cli_has(&s->args, CLI_FORCE) || s->mode == CLI_MODE_COMPARE) {
         tell_of_base(s, b,
                      mu_xasprintf("Warning: The base image %s of %s may change, because "
-                                  "an older client has not recorded it.",
+                                  "its deployed image has no record of it.",
                                   name, cli_service_name(s, path)));
         return CLI_DONE;
     }
     cli_error(s,
-              "The base image %s of %s may change, because an older client has not "
-              "recorded it. Another version may convert or refuse the service's data.",
+              "The base image %s of %s may change, because its deployed image has no "
+              "record of it. Another version may convert or refuse the service's data.",
               name, cli_service_name(s, path));
     cli_hint(s,
              "Add --no-build to keep the deployed images, or --pull always to take the "
@@ -555,13 +497,16 @@ static int choose_build_and_bases(struct cli_session *s,
     bool is_forced = cli_has(&s->args, CLI_BUILD) || b->inputs.skips_cache ||
                      json_is_true(json_object_get(wish, "alwaysBuilds"));
     bool builder_pulls = b->inputs.pulls || has_pull_option(all->explicit_options);
-    if (!pulls && !builder_pulls && (!is_forced || h->has_data)) {
-        recover_bases(s, all, b, h);
+    if (!pulls && !builder_pulls) {
+        find_unknown_base(s, all, b, h);
     }
     bool is_reused = !is_forced && !pulls && choose_kept_build(s, all, b, wish, h, out);
     bool is_asked = is_forced || all->explicit_options != NULL || out->local != NULL;
-    if (h->unknown != NULL && check_unknown_base(s, b, cli_text(wish, "path"), h->unknown,
-                                                 is_asked) != CLI_DONE) {
+    bool stays =
+        is_reused && cli_is(out->stored, "image_id", cli_text(h->current, "image_id"));
+    if (h->unknown != NULL && !stays &&
+        check_unknown_base(s, b, cli_text(wish, "path"), h->unknown, is_asked) !=
+            CLI_DONE) {
         return CLI_FAILED;
     }
     if (!is_reused) {

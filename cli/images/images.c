@@ -34,9 +34,8 @@ int cli_images_list(struct cli_session *s, json_t **out)
     int status = cli_ask(s, "GET", "/muster/images", NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(s, "%s keeps no images.", cli_client_shown_url(s->client));
-        cli_hint(s, "It is an older master, or has --no-images, or lacks that plugin. "
-                    "Upgrade it, or name an "
-                    "image of a registry.");
+        cli_hint(
+            s, "It has --no-images, or lacks that plugin. Name an image of a registry.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);
@@ -268,7 +267,7 @@ static void queue_local_image(struct cli_images *all,
     (void)json_array_append_new(all->unsent, unsent);
 }
 
-/* An older client has recorded no bases, and a newer base may give the same image. */
+/* A stored record may name no bases, and a newer base may give the same image. */
 static void queue_base_record(struct cli_images *all,
                               const struct cli_build_choice *choice)
 {

@@ -40,17 +40,12 @@ static int look_at_pulls(void *arg)
 /* Returns false after an error, and true also after a warning. */
 static bool judge_pull(struct cli_session *s, const struct cli_pull *q)
 {
-    bool is_old = q->reply.status == 200 && q->must_pull &&
-                  json_object_get(q->reply.json, "digests") == NULL;
-    if ((q->reply.status == 200 && !is_old) || q->is_quiet) {
+    if (q->reply.status == 200 || q->is_quiet) {
         return true;
     }
-    (q->may_fail ? cli_hint
-                 : cli_error)(s, "%s%s of '%s' is not pulled. %s",
-                              q->may_fail ? "Warning: " : "", q->image, q->service,
-                              is_old ? "The agent needs version 0.4.0. Until then, "
-                                       "'muster app restart' asks the registry."
-                                     : cli_text(q->reply.json, "message"));
+    (q->may_fail ? cli_hint : cli_error)(s, "%s%s of '%s' is not pulled. %s",
+                                         q->may_fail ? "Warning: " : "", q->image,
+                                         q->service, cli_text(q->reply.json, "message"));
     return q->may_fail;
 }
 
@@ -148,9 +143,8 @@ int cli_pulls_check_current(struct cli_session *s,
         return CLI_DONE;
     }
     cli_error(s,
-              "%s has a newer image, but the leader needs version 0.5.0, without "
-              "--no-projects, "
-              "to deploy it this way. Use: muster app restart %s",
+              "%s has a newer image, but a leader with --no-projects cannot deploy it "
+              "this way. Use: muster app restart %s",
               image, app + 1);
     return CLI_FAILED;
 }

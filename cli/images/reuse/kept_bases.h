@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-/* The maps in `build`. A client before 0.6.0 records none of them. */
+/* The maps in `build`. An image that was pushed before 0.6.0 has none of them. */
 #define CLI_REGISTRY_BASES "registry_bases"
 #define CLI_LOCAL_BASES "local_bases"
 #define CLI_PULLED_BASES "pulled_bases"

@@ -16,7 +16,6 @@
 #include "cli/images/reuse/history.h"
 #include "cli/images/reuse/inputs.h"
 #include "cli/images/reuse/kept_bases.h"
-#include "cli/images/reuse/unrecorded_bases.h"
 #include "kit/program_call.h"
 
 static void dockerignore_excludes_only_what_every_builder_excludes(void **state)
@@ -259,30 +258,6 @@ static void a_pulled_base_counts_until_it_has_been_deployed(void **state)
     assert_kept_base(images, current, 16);
 }
 
-static void the_digest_of_the_inputs_confirms_guessed_bases(void **state)
-{
-    (void)state;
-    assert_int_equal(digest_start(NULL), 0);
-    mu_auto_free char *known = mu_xasprintf(
-        "db sha256:%064d x\n<none> <none> sha256:%064d\nother sha256:%064d x\n"
-        "Description:\tpulled from docker.io/library/db:1@sha256:%064d\ndb sha256:5\n",
-        1, 2, 3, 4);
-    json_auto_t *list = json_array();
-    cli_unrecorded_add_guesses(known, "host:5000/db:1", list);
-    json_auto_t *guesses = json_pack("[OO]", list, list);
-    for (int version = 1; version <= 5; version++) {
-        struct digest start = {0}, hash = start;
-        json_auto_t *used = json_pack("[oo]", base_digest(2), base_digest(version));
-        cli_hash_text(&hash, json_string_value(json_array_get(used, 0)));
-        cli_hash_text(&hash, json_string_value(json_array_get(used, 1)));
-        mu_auto_free char *key = cli_hash_format(&hash);
-        json_auto_t *inputs = json_pack("{si}", key, 1);
-        json_auto_t *found = cli_unrecorded_match(&start, guesses, inputs);
-        assert_true(version == 3 || version == 5 ? found == NULL
-                                                 : json_equal(found, used));
-    }
-}
-
 static void a_build_knows_all_that_build_on_it(void **state)
 {
     static const struct {
@@ -318,7 +293,6 @@ int main(void)
         cmocka_unit_test(only_the_newest_build_of_the_same_app_is_reused),
         cmocka_unit_test(a_pinned_dockerfile_differs_only_in_its_images),
         cmocka_unit_test(a_pulled_base_counts_until_it_has_been_deployed),
-        cmocka_unit_test(the_digest_of_the_inputs_confirms_guessed_bases),
         cmocka_unit_test(a_build_knows_all_that_build_on_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
