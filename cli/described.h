@@ -1,7 +1,8 @@
 /* Reads the description of a Compose service from the leader's responses.
  *
- * A leader before 0.6.0 sends none, and its labels and names answer then. `definition` is
- * that of an app or a job, and may be NULL. */
+ * A response without `embed=...muster` has none, and neither has the output of `muster
+ * convert`. Labels and names answer then. `definition` is that of an app or a job, and
+ * may be NULL. */
 #ifndef MU_CLI_DESCRIBED_H
 #define MU_CLI_DESCRIBED_H
 

@@ -63,9 +63,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                              "path that it replaces at the same target."},
     [CLI_DROP_DEFAULTS] =
         {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
-         "For a Compose file: replace the defaults that its services have kept from "
-         "earlier Muster versions, which 'muster diff' lists, with the current defaults. "
-         "This may restart the services."},
+         "For a Compose file: deploy even if a service could be harmed by losing a "
+         "default that it has kept from an earlier Muster version."},
     [CLI_PREVIEW_EXPIRES] =
         {"expires", 0, "TIME", CLI_DURATION,
          "Deploy an isolated preview, and remove it with its data after this time, such "

@@ -189,8 +189,6 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         .one_off = json_incref(a.sources.stack.one_off),
         .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),
         .run_secrets = json_incref(a.sources.stack.run_secrets),
-        .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
-                                      "0.4.0") == NULL,
         .has_changed = cli_applying_changes(&a) || a.has_sent_files,
         .release = mu_xstrdup(a.release),
         .diff = json_incref(a.diff),

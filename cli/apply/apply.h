@@ -14,7 +14,6 @@ int cli_apply(struct cli_session *s);
 /* What an apply has worked with. The caller releases all members, which may be NULL. */
 struct cli_applied {
     json_t *one_off, *awaited_jobs, *run_secrets; /* of struct cli_stack */
-    bool can_attach; /* all hosts let a client attach to `one_off` */
     bool has_changed;
     json_t *diff, *job_diff;
     json_t *deployment; /* the id of its own one */

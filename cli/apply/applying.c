@@ -70,8 +70,7 @@ int cli_applying_explain(struct cli_applying *a)
     if (cli_lacks_route(&a->reply)) {
         cli_error(s, "%s does not know 'muster %s'.", cli_client_shown_url(s->client),
                   s->command->name);
-        cli_hint(s, "All masters need version 0.2.0 or later, and 'marathon' in --api. "
-                    "Until then, use 'muster import --replace'.");
+        cli_hint(s, "All masters need 'marathon' in --api.");
         return CLI_FAILED;
     }
     if (a->reply.status == 403 && a->treated != NULL && !a->has_faults &&
@@ -98,12 +97,9 @@ int cli_applying_explain(struct cli_applying *a)
         return CLI_START_OVER;
     }
     bool is_too_large = a->reply.status == 413;
-    json_auto_t *allowed = a->reply.status == 400 ? cli_guards_encode(&s->args) : NULL;
     int status = cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
     if (is_stale) {
         cli_hint(s, CLI_STALE_HINT);
-    } else if (allowed != NULL) {
-        cli_hint(s, CLI_OLD_GUARDS_HINT);
     } else if (is_too_large) {
         cli_hint(s, "The definitions and their files are too large for one change. Apply "
                     "them in parts.");

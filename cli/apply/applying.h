@@ -54,7 +54,6 @@ struct cli_applying {
     json_t *diff, *job_diff; /* the dry runs of apps and jobs; job_diff may be NULL */
     json_t *secrets;         /* the names of the Compose files' secrets that change */
     json_t *origins;         /* those that the leader has recorded; NULL: it has none */
-    bool knows_subject;      /* the leader accepts the subject of a commit */
     char *token, *job_token; /* the two parts of --expect=APPS.JOBS, or NULL */
 
     json_t *result; /* as `diff`, after the change; NULL: no change was sent */

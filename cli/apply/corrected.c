@@ -1,8 +1,6 @@
 /* See corrected.h. */
 #include "cli/apply/corrected.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "cli/apply/again.h"
 #include "cli/apply/faults.h"
@@ -10,7 +8,6 @@
 #include "cli/output/service_name.h"
 #include "cli/session.h"
 #include "cli/translate/apps.h"
-#include "cli/translate/defaults/table.h"
 
 /* The row of the app or job if it is updated, or NULL. */
 static json_t *find_update(const json_t *diff, const json_t *job_diff, const char *id)
@@ -28,8 +25,16 @@ static bool replaces_instances(const json_t *row)
 /* A service that has ended has no instance to replace, so its members must tell. */
 static bool gets_new_tasks(const json_t *row)
 {
-    static const char *const members[] = {
-        "container.docker.", "args", "cmd", "env", "files", "labels"};
+    static const char *const members[] = {"container.docker.",
+                                          "args",
+                                          "cmd",
+                                          "env",
+                                          "files",
+                                          "labels",
+                                          "cpus",
+                                          "mem",
+                                          "dockerStop",
+                                          "healthChecks"};
     size_t i;
     const json_t *change;
     json_array_foreach (json_object_get(row, "changes"), i, change) {
@@ -90,50 +95,8 @@ bool cli_corrected_withhold(struct cli_session *s,
     return has_new;
 }
 
-static bool
-comes_from_upgrade(const struct cli_stack *stack, const char *id, const char *member)
-{
-    size_t i;
-    const json_t *correction;
-    json_array_foreach (stack->corrections, i, correction) {
-        if (cli_is(correction, "id", id) && cli_is(correction, "member", member)) {
-            return true;
-        }
-    }
-    /* The masters add these two defaults. */
-    const json_t *app = cli_find(json_object_get(stack->group, "apps"), "id", id);
-    return (strcmp(member, "quickFailover") == 0 || strcmp(member, "keepSpread") == 0) &&
-           json_object_get(app, member) == NULL;
-}
-
-static bool differs_only_by_upgrade(const struct cli_stack *stack, const json_t *row)
-{
-    size_t i;
-    const json_t *change, *changes = json_object_get(row, "changes");
-    json_array_foreach (changes, i, change) {
-        if (!comes_from_upgrade(stack, cli_text(row, "id"), cli_text(change, "member"))) {
-            return false;
-        }
-    }
-    return json_array_size(changes) > 0 && !replaces_instances(row);
-}
-
-static void mark_kept_defaults(const struct cli_stack *stack, json_t *rows)
-{
-    size_t i;
-    json_t *row;
-    json_array_foreach (rows, i, row) {
-        json_t *list = json_object_get(stack->kept_defaults, cli_text(row, "id"));
-        if (json_array_size(list) > 0) {
-            cmp_json_set(row, CMP_KEPT_FIELD, json_incref(list));
-        }
-    }
-}
-
 void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff)
 {
-    mark_kept_defaults(stack, json_object_get(diff, "apps"));
-    mark_kept_defaults(stack, json_object_get(job_diff, "jobs"));
     size_t i;
     const json_t *correction;
     json_array_foreach (stack->corrections, i, correction) {
@@ -142,20 +105,17 @@ void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job
         if (row != NULL) {
             cmp_json_add(row, "corrections", json_string(cli_text(correction, "text")));
         }
-        if (differs_only_by_upgrade(stack, find_update(diff, NULL, id))) {
-            cmp_json_set(row, "onlyDefaults", json_true());
-        }
     }
 }
 
-/* `ids_by_text` maps each text in the rows' list `key` to its services. */
-static void gather_services(json_t *ids_by_text, const json_t *rows, const char *key)
+/* `ids_by_text` maps each text in the rows' "corrections" to its services. */
+static void gather_services(json_t *ids_by_text, const json_t *rows)
 {
     size_t i, k;
     const json_t *row, *text;
     json_array_foreach (rows, i, row) {
         json_t *id = json_object_get(row, "id");
-        json_array_foreach (json_object_get(row, key), k, text) {
+        json_array_foreach (json_object_get(row, "corrections"), k, text) {
             const json_t *ids = json_object_get(ids_by_text, json_string_value(text));
             if (ids == NULL || json_array_get(ids, json_array_size(ids) - 1) != id) {
                 cmp_json_add(ids_by_text, json_string_value(text), json_incref(id));
@@ -164,42 +124,17 @@ static void gather_services(json_t *ids_by_text, const json_t *rows, const char 
     }
 }
 
-static void
-print_kept_defaults(struct cli_session *s, const json_t *diff, const json_t *job_diff)
-{
-    json_auto_t *ids_by_entry = json_object();
-    gather_services(ids_by_entry, json_object_get(diff, "apps"), CMP_KEPT_FIELD);
-    gather_services(ids_by_entry, json_object_get(job_diff, "jobs"), CMP_KEPT_FIELD);
-    if (json_object_size(ids_by_entry) == 0) {
-        return;
-    }
-    cli_say(s, "%s",
-            cli_has(&s->args, CLI_DROP_DEFAULTS)
-                ? "Old defaults that stay, because this cluster or your permissions "
-                  "allow no other:"
-                : "Kept defaults (deploy with --drop-kept-defaults to drop them):");
-    const char *entry;
-    const json_t *ids;
-    json_object_foreach (ids_by_entry, entry, ids) {
-        mu_auto_free char *names = cli_service_names(s, ids);
-        cli_say(s, "  %s (%s): %s", entry, names, cmp_default_meaning(entry));
-    }
-}
-
 void cli_corrected_print(struct cli_session *s,
                          const json_t *diff,
                          const json_t *job_diff)
 {
     json_auto_t *ids_by_text = json_object();
-    gather_services(ids_by_text, json_object_get(job_diff, "jobs"), "corrections");
-    gather_services(ids_by_text, json_object_get(diff, "apps"), "corrections");
+    gather_services(ids_by_text, json_object_get(job_diff, "jobs"));
+    gather_services(ids_by_text, json_object_get(diff, "apps"));
     const char *text;
     const json_t *ids;
     json_object_foreach (ids_by_text, text, ids) {
         mu_auto_free char *names = cli_service_names(s, ids);
         cli_say(s, "Correction of %s: %s", names, text);
-    }
-    if (s->mode == CLI_MODE_COMPARE || cli_has(&s->args, CLI_DROP_DEFAULTS)) {
-        print_kept_defaults(s, diff, job_diff);
     }
 }

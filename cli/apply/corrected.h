@@ -1,6 +1,6 @@
-/* Holds the corrections of a Compose project (cli/translate/defaults) against the
- * masters' dry runs. `diff` is the answer for the apps, and `job_diff`, which may be
- * NULL, that for the jobs. */
+/* Holds the changes that a Compose file does not ask for (cli/translate/postponed.h)
+ * against the masters' dry runs. `diff` is the answer for the apps, and `job_diff`, which
+ * may be NULL, that for the jobs. */
 #ifndef MU_CLI_APPLY_CORRECTED_H
 #define MU_CLI_APPLY_CORRECTED_H
 
@@ -19,12 +19,9 @@ bool cli_corrected_withhold(struct cli_session *s,
                             const struct cli_sources *all,
                             const json_t *details,
                             json_t *ids);
-/* Give each app and job that changes the sentences of its "corrections". An app gets
- * "onlyDefaults" if it restarts nothing, and differs only through the upgrade. Each
- * service that keeps old defaults gets "keptDefaults". */
+/* Give each app and job that changes the sentences of its "corrections". */
 void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff);
-/* Print each of those sentences once, with its services. `muster diff` also prints the
- * kept defaults. */
+/* Print each of those sentences once, with its services. */
 void cli_corrected_print(struct cli_session *s,
                          const json_t *diff,
                          const json_t *job_diff);

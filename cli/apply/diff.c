@@ -79,7 +79,9 @@ static int show_plan_as_diff(struct cli_applying *a, int status, bool files_diff
     } else {
         print_diff_text(a, status == CLI_DONE && !files_differ);
     }
-    (void)cli_origins_check(a); /* a diff only warns */
+    /* A diff only warns. */
+    (void)cli_origins_check(a);
+    (void)cli_review_kept_defaults(a);
     return status == CLI_DONE && differs ? CLI_DIFFERENT : status;
 }
 

@@ -9,7 +9,6 @@
 #include "cli/output/change_label.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
-#include "peers/older/words.h"
 
 enum { DIFF_NAMES_MAX = 8, DIFF_LINE_MAX = 16 * 1024 };
 
@@ -100,9 +99,7 @@ bool cli_diff_only_records(const json_t *app)
 
 const char *cli_diff_missing_secret(const json_t *app)
 {
-    bool lacks_dir = json_object_get(app, "misfitKind") != NULL
-                         ? cli_is(app, "misfitKind", "secrets_dir")
-                         : plug_older_lacks_secrets_dir(cli_text(app, "misfit"));
+    bool lacks_dir = cli_is(app, "misfitKind", "secrets_dir");
     return lacks_dir ? json_string_value(
                            json_array_get(json_object_get(app, "unstoredSecrets"), 0))
                      : NULL;
@@ -242,7 +239,7 @@ void cli_diff_print_app_notes(struct cli_session *s, const json_t *app)
         cli_hint(s, "Warning: %s loses settings that were added outside the file: %s", id,
                  names);
     }
-    /* An older leader keeps no backup, and neither does an app without a Compose file.
+    /* An app without a Compose file keeps no backup.
      * A service without volumes of its own passes its `backup` to their owners. */
     if (target != NULL && json_object_get(target, "after") == NULL &&
         json_is_true(json_object_get(app, "hasVolumes"))) {

@@ -90,7 +90,6 @@ static const char *sentence_of_fault(const char *member, const json_t *detail)
         json_string_value(json_array_get(json_object_get(detail, "errors"), 0));
     text = text != NULL ? text : "";
     const char *kind = cli_text(detail, "unknownIn");
-    kind = kind[0] != '\0' ? kind : plug_older_unknown_in(text);
     for (size_t i = 0; i < MU_COUNT_OF(codes); i++) {
         if (strcmp(text, codes[i].code) == 0) {
             return codes[i].words;
@@ -112,11 +111,11 @@ static const char *sentence_of_fault(const char *member, const json_t *detail)
 char *cli_plain_fault(const char *member, const json_t *detail)
 {
     const char *text = sentence_of_fault(member, detail);
-    const char *kind = plug_older_unknown_in(text), *rest = strchr(text, '.');
+    const char *kind = cli_text(detail, "unknownIn"), *rest = strchr(text, '.');
     if (kind[0] == '\0' || rest == NULL) {
         return mu_xstrdup(text);
     }
-    /* The API says "member" in this sentence, because released clients match it. */
+    /* The API says "member" in this sentence, and the manual says "field". */
     return mu_xasprintf("Muster's %s have no such field%s", kind, rest);
 }
 

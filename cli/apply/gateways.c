@@ -99,11 +99,6 @@ static int look_at_gateways(void *arg)
     int status =
         cli_ask(l->line.s, "GET", l->is_released ? path : "/muster/services?view=hosts",
                 NULL, &l->reply);
-    if (status == CLI_DONE &&
-        l->reply.status == 400) { /* version 0.2.0 lacks that view */
-        cli_reply_release(&l->reply);
-        status = cli_ask(l->line.s, "GET", "/muster/services", NULL, &l->reply);
-    }
     if (status != CLI_DONE || (l->reply.status >= 502 && l->reply.status <= 504)) {
         return status != CLI_DONE ? status : CLI_LOOK_NO_ANSWER;
     }
@@ -301,7 +296,7 @@ static const char *way_to_clients(const struct cli_session *s,
         return "'roleCheck' needs the gateway's proxy.";
     }
     if (is_tcp && direct == NULL) {
-        return "In the private network of version 0.4.0, 'x-muster: {directClients: "
+        return "In the private network, 'x-muster: {directClients: "
                "true}' shows it. The port then bypasses the host's firewall, as under "
                "Docker.";
     }

@@ -148,7 +148,6 @@ int cli_losses_check(struct cli_session *s,
 {
     warn_of_empty_volumes(s, stack);
     json_auto_t *hazards = json_array();
-    /* An older leader lacks the field. */
     (void)json_array_extend(hazards, json_object_get(diff, "hazards"));
     int status = cli_unguarded_find(s, stack, diff, hazards);
     if (status != CLI_DONE) {

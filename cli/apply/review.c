@@ -59,6 +59,26 @@ static int check_secrets_exist(const struct cli_applying *a)
     return CLI_DONE;
 }
 
+/* --force does not skip this guard, because scripts pass it for other reasons. */
+int cli_review_kept_defaults(const struct cli_applying *a)
+{
+    const char *text;
+    const json_t *unused;
+    json_t *ending = a->sources.stack.ending_defaults;
+    json_object_foreach (ending, text, unused) {
+        cli_hint(a->s, "Warning: %s", text);
+    }
+    if (json_object_size(ending) == 0 || a->is_diff ||
+        cli_has(&a->s->args, CLI_DROP_DEFAULTS)) {
+        return CLI_DONE;
+    }
+    cli_error(a->s,
+              "Nothing is changed, because the current defaults could harm a service.");
+    cli_hint(a->s, "Write the lines above, or accept the changes with 'up' or 'apply' "
+                   "and --drop-kept-defaults.");
+    return CLI_FAILED;
+}
+
 int cli_review_plan(struct cli_applying *a)
 {
     struct cli_session *s = a->s;
@@ -67,6 +87,10 @@ int cli_review_plan(struct cli_applying *a)
     }
     cli_review_print_unlisted(a);
     int status = cli_origins_check(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = cli_review_kept_defaults(a);
     if (status != CLI_DONE) {
         return status;
     }

@@ -13,4 +13,8 @@ int cli_review_plan(struct cli_applying *a);
  * although it has accepted the dry run. This may wait for a deployment. */
 int cli_review_obstacles(struct cli_applying *a);
 
+/* Warn of each harm that cli/translate/kept_defaults.h has found. Fails unless the user
+ * accepts them, or the command is a diff. */
+int cli_review_kept_defaults(const struct cli_applying *a);
+
 #endif

@@ -1,6 +1,5 @@
 /* Prints the plan of `muster compose` in service names and Compose keys. The keys come
- * from the leader: see lib/definitions/changes/codec_service_keys.h. A leader before
- * 0.6.0 sends none, so its fields of the definitions stand in their place. */
+ * from the leader: see lib/definitions/changes/codec_service_keys.h. */
 #ifndef MU_CLI_APPLY_SERVICE_DIFF_H
 #define MU_CLI_APPLY_SERVICE_DIFF_H
 

@@ -59,7 +59,6 @@ static int plan_release(struct cli_applying *a)
     a->job_diff = json_incref(json_object_get(a->reply.json, "jobPlan"));
     a->secrets = json_incref(json_object_get(a->reply.json, "changedSecrets"));
     a->origins = json_incref(json_object_get(a->reply.json, "origins"));
-    a->knows_subject = json_is_true(json_object_get(a->reply.json, "knowsSubject"));
     return CLI_DONE;
 }
 
@@ -70,8 +69,7 @@ static int send_release(struct cli_applying *a)
     if (commit != NULL) {
         (void)json_object_set_new(request, "commit", json_string(commit));
     }
-    mu_auto_free char *subject =
-        commit != NULL && a->knows_subject ? cli_commit_subject(a->s) : NULL;
+    mu_auto_free char *subject = commit != NULL ? cli_commit_subject(a->s) : NULL;
     if (subject != NULL) {
         (void)json_object_set_new(request, "subject", json_string(subject));
     }
@@ -175,7 +173,6 @@ void cli_submission_report_failure(struct cli_session *s,
     struct cli_answer answer = {0};
     struct mu_error err;
     int rc = cli_client_call(s->client, "POST", path, body, &answer, &err);
-    /* A leader before 0.6.0 lacks the route. */
     if (rc < 0 || answer.status >= 500) {
         cli_hint(s, "The leader has not recorded this failure, so it may list the "
                     "release as succeeded.");

@@ -1,10 +1,6 @@
-/* Finds the hazards of a Compose release that the leader cannot find without
- * descriptions.
- *
- * While a master is older than 0.6.0, these are split data, and a mount that the file
- * takes from an unselected service. Before 0.5.0, the leader finds none at all. And a
- * service that an older CLI has deployed may have anonymous volumes that only its image
- * names. */
+/* Finds the anonymous volumes that a Compose release would destroy, and that the leader
+ * cannot see. A stored service without a description from its file may have such volumes,
+ * which only its image names. */
 #ifndef MU_CLI_APPLY_UNGUARDED_H
 #define MU_CLI_APPLY_UNGUARDED_H
 

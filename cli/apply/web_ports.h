@@ -14,7 +14,7 @@ struct cli_session;
 
 /* Print each such conflict that the deploy of `group` would have, as a warning or as an
  * error, and return whether there is one. `diff` is the leader's plan. A leader that
- * cannot tell, such as one before 0.6.0, causes no conflict. */
+ * cannot tell causes no conflict. */
 bool cli_web_ports_report_conflicts(struct cli_session *s,
                                     const json_t *group,
                                     const json_t *diff,

@@ -221,14 +221,6 @@ static int run_awaited_jobs(struct verb *v, const json_t *awaited)
     return status;
 }
 
-static bool is_input_null(void)
-{
-    struct stat input, null;
-    return fstat(STDIN_FILENO, &input) < 0 ||
-           (stat("/dev/null", &null) == 0 && S_ISCHR(input.st_mode) &&
-            input.st_rdev == null.st_rdev);
-}
-
 /* `run -v ./backup:/b` is the usual way to get a dump out of a volume. */
 static void warn_of_one_way_mount(struct verb *v, const json_t *run, const char *flag)
 {
@@ -265,15 +257,9 @@ run_one_off(struct verb *v, const struct cli_applied *applied, const uint64_t ke
 {
     struct cli_session *s = v->s;
     json_t *job = applied->one_off;
-    bool is_old = !applied->can_attach;
-    bool detaches = verb_has(v, VERB_RUN_DETACH), attaches = !detaches && !is_old;
+    bool detaches = verb_has(v, VERB_RUN_DETACH), attaches = !detaches;
     s->out = v->out;
     s->err = v->err;
-    if (is_old && !detaches && !is_input_null()) {
-        cli_error(s, "A run gets input or a terminal only when all hosts have version "
-                     "0.4.0. To run without, add '< /dev/null'.");
-        return CLI_FAILED;
-    }
     const char *flag;
     for (size_t i = 0; (flag = verb_value_at(v, VERB_MOUNT, i)) != NULL; i++) {
         warn_of_one_way_mount(v, json_object_get(job, "run"), flag);

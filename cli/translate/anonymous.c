@@ -8,12 +8,6 @@
 
 #define ANONYMOUS_FIELD "anonymousVolumes"
 
-bool cmp_anonymous_is_known(const struct cmp_apps *all)
-{
-    return all->cluster->apps != NULL &&
-           cmp_host_before(all->cluster, CMP_MASTERS, "0.5.0") == NULL;
-}
-
 static void add_anonymous_paths(struct cmp_run *r,
                                 json_t *field,
                                 const json_t *paths,
@@ -30,10 +24,10 @@ static void add_anonymous_paths(struct cmp_run *r,
 void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a)
 {
     if (a->is_job || (all->is_private && !cmp_is_global(a)) ||
-        (!cmp_carries_anonymous_volumes(all, a) && !cmp_anonymous_is_known(all))) {
+        all->cluster->apps == NULL) {
         return;
     }
-    const json_t *facts = a->image_facts != NULL ? a->image_facts : a->volume_facts;
+    const json_t *facts = cmp_known_facts(a);
     json_auto_t *field = json_object();
     add_anonymous_paths(all->r, field, json_object_get(facts, "volumes"), "data");
     /* While no host can tell what the image declares, the stored paths stay. */

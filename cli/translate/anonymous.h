@@ -6,8 +6,6 @@
 
 #include "cli/translate/apps.h"
 
-/* Can all masters store the field? */
-bool cmp_anonymous_is_known(const struct cmp_apps *all);
 /* Call this after cmp_volumes_plan(). */
 void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a);
 

@@ -49,6 +49,11 @@ const char *cmp_app_name(struct cmp_run *r, const char *service)
     return name;
 }
 
+const json_t *cmp_known_facts(const struct cmp_app *a)
+{
+    return a->image_facts != NULL ? a->image_facts : a->bridge_facts;
+}
+
 bool cmp_app_names_dependency(const struct cmp_app *a, const struct cmp_app *other)
 {
     CMP_EACH(id, cmp_get(a->service, "x-muster.dependencies"))

@@ -10,7 +10,7 @@ enum { CMP_SERVICES_MAX = 200 };
 
 /* A job has this label in place of the field `rerun`. */
 #define CMP_LABEL_RERUN "MUSTER_COMPOSE_RERUN"
-/* The private form reserves the least that a job may have. */
+/* A service reserves the least that a job may have. */
 #define CMP_LEAST_CPUS 0.01
 #define CMP_LEAST_MB 32.0
 
@@ -33,20 +33,16 @@ struct cmp_app {
     MU_VEC(struct cmp_port) ports;     /* a number occurs once for each published port */
     struct cmp_node *aliases;          /* a map; the keys are further names */
     struct cmp_node *stored_variables; /* a map; the keys are their names */
-    struct cmp_node *kept_defaults;    /* a map; see defaults/defaults.h */
     const struct cmp_node *named_at;   /* where another service refers to this one */
-    /* By the index of the other app: its name is in a value, and it must start first. */
-    bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
-    bool is_implied[CMP_SERVICES_MAX]; /* the file does not state that need */
+    bool needs[CMP_SERVICES_MAX];      /* by the index of an app that must start first */
     const char *named_host;            /* of 'node.hostname =='; NULL: none */
     bool is_job;                       /* see jobs.h */
     const struct cmp_app *lender;   /* the job uses the volumes of this app; NULL: none */
     bool is_left_out;               /* see wishes/part.h */
     const struct cmp_app *original; /* of the one-off copy; NULL for all others */
-    bool is_database;               /* by the name of its image */
     bool is_private;                /* see networks.h */
     const json_t *image_facts;      /* NULL: unknown */
-    const json_t *volume_facts; /* the same in the bridge form, only for anonymous.h */
+    const json_t *bridge_facts;     /* see cmp_known_facts() */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };
@@ -70,7 +66,6 @@ struct cmp_apps {
     const json_t *restarting;          /* see struct cmp_request */
     const json_t *repaired;            /* the same */
     const char *one_off;               /* see struct cmp_wishes */
-    bool drops_defaults;               /* see struct cmp_request */
     struct cli_stack *out;
     json_t *notes;            /* see struct cmp_result */
     json_t *scans, *packs;    /* see volumes.h */
@@ -84,6 +79,9 @@ struct cmp_app *cmp_app_find(const struct cmp_apps *all, const char *service);
 const char *cmp_id_part(struct cmp_run *r, const char *name);
 /* The last part of the id of a service's app, or NULL. */
 const char *cmp_app_name(struct cmp_run *r, const char *service);
+/* What is known about the image, or NULL. The bridge form takes neither volumes nor ports
+ * from a pulled image, so it lacks `image_facts`. */
+const json_t *cmp_known_facts(const struct cmp_app *a);
 /* Whether `x-muster.dependencies` of `a` has the other service. */
 bool cmp_app_names_dependency(const struct cmp_app *a, const struct cmp_app *other);
 /* Whether an app's definition has a TCP port that other machines can reach. */

@@ -118,24 +118,9 @@ add_declared_keys(const struct cmp_apps *all, const json_t *order, json_t *keys)
 
 const char *cmp_blobs_obstacle(const struct cmp_blob_source *source)
 {
-    const struct cmp_apps *all = source->mounts[0].all;
-    const json_t *older = cmp_host_before(all->cluster, CMP_MASTERS_AND_AGENTS, "0.5.0");
-    if (cli_integer(source->scan, "bytes") > CMP_BLOB_BYTES_MAX) {
-        return "The masters store at most 1 GiB for a mount.";
-    }
-    /* An older host that joins must not tie a service that is free. */
-    for (size_t i = 0; i < source->mount_count; i++) {
-        if (json_object_get(cmp_copies_stored(&source->mounts[i]), "blob") != NULL) {
-            return NULL;
-        }
-    }
-    if (older == NULL) {
-        return NULL;
-    }
-    return mu_arena_printf(
-        &all->r->arena,
-        "The host %s has version %s, and needs 0.5.0 for large read-only mounts.",
-        cli_text(older, "hostname"), cli_text(older, "version"));
+    return cli_integer(source->scan, "bytes") > CMP_BLOB_BYTES_MAX
+               ? "The masters store at most 1 GiB for a mount."
+               : NULL;
 }
 
 struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source)

@@ -19,13 +19,6 @@ const json_t *cmp_stored_task(const struct cmp_apps *all, const struct cmp_app *
     return a->is_job ? json_object_get(stored, "run") : stored;
 }
 
-const json_t *cmp_stored_parameters(const struct cmp_apps *all, const struct cmp_app *a)
-{
-    const json_t *container =
-        json_object_get(cmp_stored(all, a), a->is_job ? "run" : "container");
-    return json_object_get(json_object_get(container, "docker"), "parameters");
-}
-
 bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a)
 {
     const json_t *stored = cmp_stored(all, a);
@@ -34,16 +27,24 @@ bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a)
     return stored == NULL || (cli_is_volume_owner(stored) && !cli_is_service(stored));
 }
 
+bool cmp_has_exited(const json_t *app)
+{
+    return json_object_get(app, "mayFinish") != NULL &&
+           cli_integer(app, "instances") > 0 &&
+           json_array_size(json_object_get(app, "tasks")) == 0;
+}
+
 bool cmp_carries_parameter(const struct cmp_apps *all,
                            const struct cmp_app *a,
                            const char *key,
-                           const char *start)
+                           const char *value)
 {
     size_t i;
-    const json_t *parameter, *parameters = cmp_stored_parameters(all, a);
-    json_array_foreach (parameters, i, parameter) {
-        if (cli_is(parameter, "key", key) &&
-            cmp_begins(cli_text(parameter, "value"), start)) {
+    const json_t *container =
+        json_object_get(cmp_stored(all, a), a->is_job ? "run" : "container");
+    const json_t *parameter, *docker = json_object_get(container, "docker");
+    json_array_foreach (json_object_get(docker, "parameters"), i, parameter) {
+        if (cli_is(parameter, "key", key) && cli_is(parameter, "value", value)) {
             return true;
         }
     }
@@ -68,11 +69,6 @@ const json_t *cmp_carried_image(const struct cmp_apps *all,
                                 const json_t *facts)
 {
     return facts == NULL ? cmp_stored(all, a) : NULL;
-}
-
-bool cmp_carries_anonymous_volumes(const struct cmp_apps *all, const struct cmp_app *a)
-{
-    return json_object_get(cmp_stored(all, a), "anonymousVolumes") != NULL;
 }
 
 const json_t *cmp_carried_files(const struct cmp_apps *all, const struct cmp_app *a)

@@ -1,6 +1,6 @@
-/* What a stored service passes on to its next translation, apart from its old defaults
- * (defaults/defaults.h): where its data and files are, the names that it was granted, and
- * what is known about an image that no host can describe.
+/* What a stored service passes on to its next translation: where its data and files are,
+ * the names that it was granted, and what is known about an image that no host can
+ * describe.
  *
  * Nothing here may choose a setting, or a line that leaves the file would stay in force.
  */
@@ -9,22 +9,22 @@
 
 #include "cli/translate/apps.h"
 
-/* These three are only for defaults/derive.c, and for the planners of volumes and
+/* These two are only for kept_defaults.c, postponed.c, and the planners of volumes and
  * digests. They return NULL if the service is new, or if no cluster was asked. */
 
 /* The service's app with its tasks, or the definition of its job. */
 const json_t *cmp_stored(const struct cmp_apps *all, const struct cmp_app *a);
 /* That app, or the `run` of that job. */
 const json_t *cmp_stored_task(const struct cmp_apps *all, const struct cmp_app *a);
-const json_t *cmp_stored_parameters(const struct cmp_apps *all, const struct cmp_app *a);
 
 bool cmp_is_new(const struct cmp_apps *all, const struct cmp_app *a);
-/* Whether the container has this option of `docker run`, with a value that begins with
- * `start`. An older host that joins must not take the option away. */
+/* Whether the instances of a stored app have exited, and stay stopped. */
+bool cmp_has_exited(const json_t *app);
+/* Whether the container has this option of `docker run`. */
 bool cmp_carries_parameter(const struct cmp_apps *all,
                            const struct cmp_app *a,
                            const char *key,
-                           const char *start);
+                           const char *value);
 /* A name that an administrator has deployed needs no approval. */
 bool cmp_carries_container_name(const struct cmp_apps *all,
                                 const struct cmp_app *a,
@@ -35,7 +35,6 @@ const json_t *cmp_carried_networks(const struct cmp_apps *all, const struct cmp_
 const json_t *cmp_carried_image(const struct cmp_apps *all,
                                 const struct cmp_app *a,
                                 const json_t *facts);
-bool cmp_carries_anonymous_volumes(const struct cmp_apps *all, const struct cmp_app *a);
 
 /* Its `files`, and their entry at `target`. Both may be NULL. */
 const json_t *cmp_carried_files(const struct cmp_apps *all, const struct cmp_app *a);

@@ -19,7 +19,6 @@
 #include "cli/translate/networks.h"
 #include "cli/translate/reading/project.h"
 #include "cli/translate/stores.h"
-#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 enum { REPORTS_PATIENCE_MS = 15 * 1000, OPEN_PORTS_TEXT_MAX = 4 * 1024 * 1024 };
@@ -161,48 +160,16 @@ static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all
     return jobs;
 }
 
-static void keep_older_host(json_t **oldest, json_t *host)
-{
-    const char *version = cli_text(host, "version");
-    if (version[0] != '\0' &&
-        (*oldest == NULL ||
-         os_compare_numbered(version, cli_text(*oldest, "version")) <= 0)) {
-        json_decref(*oldest);
-        *oldest = json_incref(host);
-    }
-}
-
-/* If the hosts cannot be listed, the masters still refuse what they cannot keep. */
-static void read_master_versions(struct cmp_choice *c, struct cmp_cluster *out)
+static size_t count_hosts(struct cmp_choice *c)
 {
     struct cli_reply r;
-    size_t i;
-    json_t *host;
-    ask_about_form(c, "/muster/status", &r);
-    json_array_foreach (json_object_get(r.json, "masters"), i, host) {
-        /* The masters do not count one of them that has left, either. */
-        if (!cli_is(host, "status", "away")) {
-            keep_older_host(&out->oldest_master, host);
-        }
-    }
-    cli_reply_release(&r);
-}
-
-static void read_agent_versions(struct cmp_choice *c, struct cmp_cluster *out)
-{
-    struct cli_reply r;
-    size_t i;
-    json_t *host;
     ask_about_form(c, "/muster/nodes", &r);
-    json_array_foreach (json_object_get(r.json, "nodes"), i, host) {
-        out->host_count++;
-        keep_older_host(&out->oldest_agent, host);
-    }
+    size_t count = json_array_size(json_object_get(r.json, "nodes"));
     cli_reply_release(&r);
+    return count;
 }
 
-/* From the name of each shared network to the leader's answer. An older leader has none.
- */
+/* From the name of each shared network to the leader's answer. */
 static json_t *read_shared_networks(struct cmp_choice *c, const struct cmp_apps *all)
 {
     json_t *answers = json_object();
@@ -225,47 +192,7 @@ static json_t *read_shared_networks(struct cmp_choice *c, const struct cmp_apps 
     return answers;
 }
 
-static bool is_deployer_of(const struct cmp_apps *all, const json_t *person)
-{
-    if (!(cli_is(person, "role", "deployer") || cli_is(person, "role", "operator")) ||
-        cli_is(person, "state", "expired") || cli_is(person, "state", "revoked")) {
-        return false;
-    }
-    for (const char *at = cli_text(person, "apps"); *at != '\0'; at += strspn(at, ",")) {
-        mu_auto_free char *group = mu_xstrndup(at, strcspn(at, ","));
-        if (strcmp(group, "/") == 0 || cmp_lies_in(all->group, group)) {
-            return true;
-        }
-        at += strlen(group);
-    }
-    return false;
-}
-
-/* An administrator's `apply` must not lock a deployer's pipeline out. */
-static enum cmp_deployers
-find_deployers(struct cmp_choice *c, const struct cmp_apps *all, const json_t *me)
-{
-    static const char *const lists[] = {"/muster/tokens", "/muster/users"};
-    bool is_found = is_deployer_of(all, me);
-    bool sees_all = json_is_true(json_object_get(me, "may_manage_users"));
-    bool is_unknown = !sees_all && cli_is(me, "role", "admin"); /* a token lists nobody */
-    for (size_t i = 0, k; sees_all && !is_found && i < MU_COUNT_OF(lists); i++) {
-        const json_t *person;
-        struct cli_reply r;
-        ask_about_form(c, lists[i], &r);
-        json_array_foreach (json_object_get(r.json, strrchr(lists[i], '/') + 1), k,
-                            person) {
-            is_found |= is_deployer_of(all, person);
-        }
-        cli_reply_release(&r);
-    }
-    if (is_unknown) {
-        return CMP_UNKNOWN_DEPLOYERS;
-    }
-    return is_found ? CMP_HAS_DEPLOYERS : CMP_NO_DEPLOYERS;
-}
-
-/* Only a project that mounts something from this machine needs these answers. */
+/* Only a project that mounts something from this machine needs this answer. */
 static void read_mount_limits(struct cmp_choice *c,
                               const struct cmp_apps *all,
                               struct cmp_cluster *out)
@@ -282,12 +209,6 @@ static void read_mount_limits(struct cmp_choice *c,
         return;
     }
     struct cli_reply r;
-    /* Only older hosts keep a deployer from a single file of a volume. */
-    if (cmp_host_before(out, CMP_MASTERS_AND_AGENTS, "0.4.0") != NULL) {
-        ask_about_form(c, "/muster/people/me", &r);
-        out->deployers = find_deployers(c, all, r.json);
-        cli_reply_release(&r);
-    }
     ask_about_form(c, "/muster/secrets", &r);
     out->lacks_secrets =
         r.status == 404 || (r.status == 200 && cli_is(r.json, "key", ""));
@@ -370,17 +291,16 @@ void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster 
         c->status = cmp_project_name_check(c->s, all->project, own);
     }
     out->apps = own;
-    read_master_versions(c, out);
-    /* The bridge form is frozen, so nothing else about the cluster may change it. */
+    out->jobs = read_stored_jobs(c, all);
+    read_name_limits(c, all, out);
+    /* The rest is about volumes and networks that the bridge form lacks. */
     if (!all->is_private) {
         return;
     }
     out->volumes = ask_for_list(c, all, volumes_path, "volumes");
-    out->jobs = read_stored_jobs(c, all);
     out->networks = read_shared_networks(c, all);
-    read_agent_versions(c, out);
+    out->host_count = count_hosts(c);
     read_mount_limits(c, all, out);
-    read_name_limits(c, all, out);
     out->secret_names = json_deep_copy(cmp_list_secrets(c));
 }
 

@@ -8,41 +8,22 @@
 #include "apps/app_network.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/networks.h"
 #include "containers/task_network.h"
 
 /* ---- connections without a proxy ---- */
 
-static void
-write_direct_peers(struct cmp_apps *all, struct cmp_app *a, bool has_fixed_address)
+/* A direct client passes by the host's firewall for incoming packets, as under Docker.
+ * cli/apply/gateways.c tells the user. */
+static void write_direct_connections(struct cmp_apps *all, struct cmp_app *a)
 {
-    if (cmp_member(cmp_get(a->service, "x-muster"), "directPeers") != NULL) {
-        return;
-    }
-    bool matters = a->ports.count > 0 || has_fixed_address;
-    const char *instead =
-        "Services reach each other through a proxy, so a closed port looks open.";
-    if (!CMP_KEEPS(all, a, CMP_OLD_PROXIED_PEERS, .is_minor = !matters,
-                   .instead = matters ? instead : NULL,
-                   .correction = "Other services connect without a proxy, so a closed "
-                                 "port is refused, and the peer's address shows. "
-                                 "'x-muster: {directPeers: false}' keeps the proxy.")) {
+    const struct cmp_node *own = cmp_get(a->service, "x-muster");
+    if (cmp_member(own, "directPeers") == NULL) {
         cmp_json_set(a->json, "directPeers", json_true());
     }
-}
-
-/* A direct client passes by the host's firewall for incoming packets, as under Docker. So
- * an older service keeps its proxy. cli/apply/gateways.c tells the user. */
-static void write_direct_clients(struct cmp_apps *all, struct cmp_app *a)
-{
-    if (cmp_member(cmp_get(a->service, "x-muster"), "directClients") != NULL) {
-        return;
-    }
-    bool is_direct = cmp_publishes_tcp(a->json)
-                         ? !CMP_KEEPS(all, a, CMP_OLD_PROXIED_CLIENTS)
-                         : CMP_KEEPS(all, a, CMP_OLD_DIRECT_CLIENTS);
-    if (is_direct) {
+    if (cmp_member(own, "directClients") == NULL && cmp_publishes_tcp(a->json)) {
+        cmp_kept_guard(all, a, CMP_KEPT_PROXIED_CLIENTS, NULL);
         cmp_json_set(a->json, "directClients", json_true());
     }
 }
@@ -123,27 +104,16 @@ static const char *choose_network(struct cmp_apps *all,
                  "most 63 letters, digits and '-_.' that begins with no dot.");
         return NULL;
     }
-    const struct cmp_default alone = {
-        .old = CMP_OLD_UNSHARED_NETWORK,
-        .subject = network->key,
-        .at = network,
-        .instead = "This network joins no other project.",
-        .correction = mu_arena_printf(
-            &all->r->arena,
-            "The network '%s' joins the other projects that name it, with all ports. "
-            "'x-muster: {sharedNetworks: null}' keeps a service out.",
-            name)};
     /* The masters refuse a new service that cannot get the external network it needs. */
-    bool was_alone = cmp_default_state(all, a, alone) == CMP_KEEPS_OLD;
-    if (is_barred && (was_alone || !cmp_is(network, "external", "true"))) {
+    if (is_barred && !cmp_is(network, "external", "true")) {
         cmp_warn(all->r, network,
                  "This network joins no other project, because you lack that permission. "
                  "An administrator can add %s to your --apps, or apply this file once.",
                  cli_text(answer, "right"));
-        cmp_default_keep(all, a, alone);
         return NULL;
     }
-    return cmp_keeps(all, a, alone) ? NULL : id;
+    cmp_kept_guard(all, a, CMP_KEPT_UNSHARED_NETWORK, network->key);
+    return id;
 }
 
 static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *key)
@@ -171,36 +141,30 @@ static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *ke
 
 /* ---- addresses ---- */
 
-/* Returns whether the address leads to the service. `address` may be NULL. */
-static bool write_fixed_address(struct cmp_apps *all,
+/* `address` may be NULL. */
+static void write_fixed_address(struct cmp_apps *all,
                                 struct cmp_app *a,
                                 const struct cmp_node *address)
 {
     if (address == NULL || address->text[0] == '\0') {
-        return false;
+        return;
     }
     if (!a->is_private || a->is_job ||
         cmp_is(a->service, "x-muster.directPeers", "false")) {
         cmp_warn(all->r, address,
                  "'ipv4_address' has no effect in a job, outside the private network, or "
                  "without 'directPeers'. Use the service's name.");
-        return false;
+        return;
     }
     if (inet_pton(AF_INET, address->text, &(struct in_addr){0}) != 1) {
         cmp_error(all->r, address, "'%s' is no IPv4 address.", address->text);
-        return false;
-    }
-    if (CMP_KEEPS(all, a, CMP_OLD_NO_FIXED_ADDRESS, .subject = address->text,
-                  .at = address, .instead = "'ipv4_address' has no effect.",
-                  .correction = "The 'ipv4_address' leads to the service.")) {
-        return false;
+        return;
     }
     cmp_warn(all->r, address,
              "The project's services reach '%s' at %s, but its container has another "
              "address. Let it listen on 0.0.0.0, and let no peer expect it from there.",
              a->service->key, address->text);
     cmp_json_add(a->json, "aliases", json_string(address->text));
-    return true;
 }
 
 /* See plug_task_chains_resolvers(). */
@@ -211,12 +175,6 @@ chain_resolvers(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *
         cmp_warn(all->r, servers,
                  "With 'dns', this service does not find the others by name. If it needs "
                  "them, remove 'dns', and set the name servers on the hosts.");
-        return;
-    }
-    if (CMP_KEEPS(all, a, CMP_OLD_ONLY_OWN_DNS, .at = servers,
-                  .instead = "With 'dns', this service does not find the others by name.",
-                  .correction = "The servers of 'dns' get only outside names, so the "
-                                "other services are found.")) {
         return;
     }
     size_t at = 0;
@@ -251,12 +209,10 @@ static void write_resolvers(struct cmp_apps *all, struct cmp_app *a)
 void cmp_connections_write(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *joined = cmp_get(a->service, "networks");
-    bool has_fixed_address = false;
     write_resolvers(all, a);
     CMP_EACH(network, joined)
     {
-        has_fixed_address |=
-            write_fixed_address(all, a, cmp_get(network, "ipv4_address"));
+        write_fixed_address(all, a, cmp_get(network, "ipv4_address"));
     }
     if (!a->is_private) {
         return;
@@ -269,7 +225,6 @@ void cmp_connections_write(struct cmp_apps *all, struct cmp_app *a)
         join_network(all, a, network->key);
     }
     if (!a->is_job) {
-        write_direct_peers(all, a, has_fixed_address);
-        write_direct_clients(all, a);
+        write_direct_connections(all, a);
     }
 }

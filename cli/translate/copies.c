@@ -9,8 +9,9 @@
 #include "cli/fields.h"
 #include "cli/images/key_files.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/networks.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 #include "cli/volumes/scan.h"
@@ -43,11 +44,6 @@ static bool is_of_checkout(const struct cmp_copy_place *at, const json_t *found)
     return cli_is(json_object_get(project, "top"), "owner", cli_text(found, "owner"));
 }
 
-static bool is_ordinary(const struct cmp_copy_place *at, const json_t *found)
-{
-    return cli_mode_is_usual(cli_integer(found, "mode")) && is_of_checkout(at, found);
-}
-
 /* Everybody may read a plain copy. Nobody has given this path to the service's user. */
 static bool may_lock_out(const struct cmp_copy_place *at, const json_t *found)
 {
@@ -67,11 +63,12 @@ static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *sca
     return may;
 }
 
-static struct cmp_default plain_copy_at(const struct cmp_copy_place *at)
+static void guard_plain_copy(const struct cmp_copy_place *at)
 {
-    return (struct cmp_default){.old = CMP_OLD_PLAIN_COPY,
-                                .subject = cmp_absolute(at->all->r, at->target),
-                                .at = at->entry};
+    if (!cmp_is(cmp_wish(at->entry), "kind", "files")) {
+        cmp_kept_guard(at->all, at->a, CMP_KEPT_PLAIN_COPY,
+                       cmp_absolute(at->all->r, at->target));
+    }
 }
 
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
@@ -82,34 +79,10 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
         (!is_folder && !S_ISREG(cli_integer(top, "mode")))) {
         return false;
     }
-    struct cmp_default plain = plain_copy_at(at);
-    plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
-    if (!plain.is_requested &&
-        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD &&
-        may_rely_on_plain(at, scan)) {
-        cmp_default_keep(at->all, at->a, plain);
-        cmp_warn(at->all->r, at->entry,
-                 "%s stays a plain copy, because the project's owners and modes may lock "
-                 "the running service out. "
-                 "For an exact mount, write 'x-muster: {mounts: {%s: files}}'. With "
-                 "'copies', it stays as it is.",
-                 at->target, at->target);
-        return false;
+    if (may_rely_on_plain(at, scan)) {
+        guard_plain_copy(at);
     }
-    plain.is_minor = !is_folder && is_ordinary(at, top);
-    if (!plain.is_minor) {
-        plain.instead = is_folder ? "This directory does not hide the image's files, and "
-                                    "lacks its owners and modes."
-                                  : "This file lacks its owner and mode.";
-        plain.correction = mu_arena_printf(
-            &at->all->r->arena,
-            "%s %s. 'x-muster: {mounts: {%s: copies}}' keeps it as it is.", at->target,
-            is_folder ? "becomes a read-only directory that hides the image's files, "
-                        "with the project's owners, modes and ignored files"
-                      : "gets the owner and the mode that it has in the project",
-            at->target);
-    }
-    return !cmp_keeps(at->all, at->a, plain);
+    return true;
 }
 
 /* ---- owners and modes ---- */
@@ -146,7 +119,7 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
         own_mode, json_is_true(json_object_get(found, "isTracked")), true);
     unsigned old_mode =
         S_ISLNK(mode) ? mode : (mode & S_IFMT) | mode_in(cli_text(old, "mode"));
-    /* Version 0.4.0 deployed the checkout's own mode, and an upgrade restarts nothing. */
+    /* A file that was deployed with the checkout's own mode has not changed. */
     bool is_as_deployed = own_mode != mode && ((old_mode ^ own_mode) & 0777) == 0 &&
                           cli_is(old, "owner", owner);
     /* Two people who apply the same commit must not restart the service in turn. */
@@ -175,28 +148,16 @@ static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node 
         mu_arena_printf(&r->arena, "%s:%s", cmp_text(at->entry, "uid", "0"),
                         cmp_text(at->entry, "gid", "0"));
     unsigned mode = mode_in(cmp_text(file, "mode", ""));
-    bool is_named = names_owner(at->entry);
     uint32_t uid, gid;
     if (!plug_file_owner_parse(owner, &uid, &gid)) {
         cmp_error(r, at->entry, "'uid' and 'gid' must be numbers, not '%s'.", owner);
         return;
     }
-    struct cmp_default plain = plain_copy_at(at);
-    if (is_named) {
-        plain.instead = "'uid' and 'gid' have no effect.";
-        plain.correction =
-            mu_arena_printf(&r->arena, "%s gets the owner %s.", at->target, owner);
-    } else {
-        plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
-        plain.is_minor = !plain.is_requested;
-    }
     /* The running service may read a closed file only because it owns it. */
-    if (plain.is_minor && (mode & S_IROTH) == 0 &&
-        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD) {
-        cmp_default_keep(at->all, at->a, plain);
-    } else if (!cmp_keeps(at->all, at->a, plain)) {
-        put_owner_and_mode(at, file, owner, mode);
+    if (!names_owner(at->entry) && (mode & S_IROTH) == 0) {
+        guard_plain_copy(at);
     }
+    put_owner_and_mode(at, file, owner, mode);
 }
 
 void cmp_copies_put_declared(const struct cmp_copy_place *at,

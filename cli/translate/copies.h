@@ -2,7 +2,7 @@
  * of `files`, with their folders, links, owners and modes.
  *
  * A plain copy, which mounts.c makes, has only the files' contents. It is what the bridge
- * form has, what version 0.3.0 can run, and what the kind `copies` asks for.
+ * form has, and what the kind `copies` asks for.
  *
  * A `scan` is an answer of `scan` in struct cmp_world. */
 #ifndef MU_CLI_TRANSLATE_COPIES_H
@@ -29,7 +29,7 @@ const json_t *cmp_copies_stored(const struct cmp_copy_place *at);
  */
 void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
                                   const struct cmp_node *files);
-/* Whether the copy is exact. If it is not, a warning names what is lost. */
+/* Whether the copy is exact. */
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan);
 /* Give an entry of `files` the owner and the mode of `found`, a path of a scan. */
 void cmp_copies_put_rights(const struct cmp_copy_place *at,

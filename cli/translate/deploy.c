@@ -7,7 +7,8 @@
 
 #include "base/alloc.h"
 #include "cli/fields.h"
-#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/carried.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/starts/restarts.h"
 #include "cli/translate/values.h"
 
@@ -86,8 +87,7 @@ void cmp_sizes_write(struct cmp_run *r, struct cmp_app *a)
 }
 
 /* The weight on a busy host would shrink with the reservation. It stays that of
- * RESERVED_CPUS, so that all services are equals, whichever version has applied them. But
- * a file's own 'cpu_shares' are relative to Docker's default. */
+ * RESERVED_CPUS. But a file's own 'cpu_shares' are relative to Docker's default. */
 static void write_weight(struct cmp_apps *all, struct cmp_app *a)
 {
     if (cmp_get(a->service, "cpu_shares") != NULL) {
@@ -97,13 +97,16 @@ static void write_weight(struct cmp_apps *all, struct cmp_app *a)
     for (size_t i = 0; i < all->count; i++) {
         is_relative |= cmp_get(all->v[i].service, "cpu_shares") != NULL;
     }
-    if (CMP_KEEPS(all, a, CMP_OLD_CPU_WEIGHT, .old_value = is_relative ? 102 : 1024)) {
-        is_relative = !is_relative;
+    /* An edit of one service must not restart all others, which a deployer may not even
+     * be allowed to change. */
+    bool was_relative = cmp_carries_parameter(all, a, "cpu-shares", "1024");
+    if (!cmp_rides_along(all, a, was_relative == is_relative)) {
+        is_relative = was_relative;
     }
     cmp_app_parameter(a, "cpu-shares", is_relative ? "1024" : "102");
 }
 
-/* cmp_sizes_write() runs before the form is chosen. */
+/* cmp_sizes_write() runs before the stored services are read. */
 static void shrink_sizes(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *own =
@@ -114,14 +117,11 @@ static void shrink_sizes(struct cmp_apps *all, struct cmp_app *a)
         return;
     }
     if (cmp_number(stated, "memory", cmp_number(a->service, "mem_reservation", 0)) <= 0 &&
-        cmp_member(own, "mem") == NULL && cli_number(a->json, "mem") > CMP_LEAST_MB &&
-        !CMP_KEEPS(all, a, CMP_OLD_LARGE_MEMORY)) {
+        cmp_member(own, "mem") == NULL && cli_number(a->json, "mem") > CMP_LEAST_MB) {
         cmp_json_set(a->json, "mem", cmp_json_number(CMP_LEAST_MB));
     }
-    /* An older master refuses the weight in a deployer's definition. */
     if (cmp_number(stated, "cpus", 0) <= 0 && cmp_member(own, "cpus") == NULL &&
-        cli_number(a->json, "cpus") > CMP_LEAST_CPUS &&
-        !CMP_KEEPS(all, a, CMP_OLD_LARGE_CPU)) {
+        cli_number(a->json, "cpus") > CMP_LEAST_CPUS) {
         cmp_json_set(a->json, "cpus", cmp_json_number(CMP_LEAST_CPUS));
         write_weight(all, a);
     }
@@ -244,17 +244,11 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
 }
 
 /* A rollback that the file asks for also applies to a service whose data may have
- * changed. A master before 0.5.0 lacks the field, and always rolls back. */
-static void
-write_rollback_policy(struct cmp_apps *all, const struct cmp_app *a, json_t *release)
+ * changed. */
+static void write_rollback_policy(const struct cmp_app *a, json_t *release)
 {
-    bool is_written =
-        cmp_is(a->service, "deploy.update_config.failure_action", "rollback") ||
-        cmp_is(a->service, "x-muster.release.onFailure", "rollback");
-    if (is_written &&
-        !CMP_KEEPS(all, a, CMP_OLD_NO_ROLLBACK_OVER_DATA,
-                   .correction = "As its file says, a failed release is rolled back, "
-                                 "even if the new image may have changed its data.")) {
+    if (cmp_is(a->service, "deploy.update_config.failure_action", "rollback") ||
+        cmp_is(a->service, "x-muster.release.onFailure", "rollback")) {
         cmp_json_set(release, "overData", json_true());
     }
 }
@@ -302,6 +296,6 @@ void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
     if (json_array_size(before) > 0) {
         cmp_json_set(release, "before", json_incref(before));
     }
-    write_rollback_policy(all, a, release);
+    write_rollback_policy(a, release);
     cmp_json_set(a->json, "release", release);
 }

@@ -9,12 +9,6 @@
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 
-bool cmp_description_is_stored(const struct cmp_cluster *cluster)
-{
-    return cluster->apps != NULL &&
-           cmp_host_before(cluster, CMP_MASTERS, "0.6.0") == NULL;
-}
-
 const char *cmp_description_directory(const struct cmp_apps *all)
 {
     struct cmp_run *r = all->r;
@@ -225,7 +219,7 @@ describe_service(const struct cmp_apps *all, const struct cmp_app *a, json_t *ou
 
 void cmp_description_write(struct cmp_apps *all, json_t *group)
 {
-    if (!cmp_description_is_stored(all->cluster)) {
+    if (all->cluster->apps == NULL) {
         return;
     }
     const char *directory = cmp_description_directory(all);

@@ -7,12 +7,10 @@
 
 #include "cli/translate/apps.h"
 
-/* Do all masters store descriptions? Otherwise none is written. */
-bool cmp_description_is_stored(const struct cmp_cluster *cluster);
 /* The project's directory in its git repository, as "." or "./deploy". NULL without git.
  */
 const char *cmp_description_directory(const struct cmp_apps *all);
-/* Call this when `group` has all services and holders. */
+/* Call this when `group` has all services and holders. `muster convert` writes none. */
 void cmp_description_write(struct cmp_apps *all, json_t *group);
 
 #endif

@@ -211,9 +211,6 @@ static bool is_unpinned_job(const struct digest_choice *d, const struct cmp_app 
 static void send_digest(const struct digest_choice *d, const struct cmp_app *a)
 {
     const char *digest = cli_text(d->fresh, cmp_image_name(a));
-    if (digest[0] == '\0' && d->table.names == NULL && !a->is_job) {
-        digest = cli_text(find_stored(d, a), "pulled"); /* a leader of 0.5.0 needs it */
-    }
     /* Without an entry, the leader would follow the policy that --pull has overruled. A
      * digest counts as the sender's own choice, but a deployer may have chosen this one.
      * So null leaves the choice to the table, if the leader has one. */
@@ -241,7 +238,7 @@ static bool can_pin_jobs(const struct digest_choice *d)
     for (size_t i = 0; i < d->all->count; i++) {
         has_job |= d->all->v[i].is_job;
     }
-    if (!has_job || cmp_host_before(d->all->cluster, CMP_MASTERS, "0.6.0") != NULL) {
+    if (!has_job) {
         return false;
     }
     json_auto_t *projects =

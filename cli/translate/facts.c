@@ -13,11 +13,10 @@
 #include "cli/images/pulls.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "cli/translate/anonymous.h"
 #include "cli/translate/carried.h"
 #include "cli/translate/choice.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/digests.h"
+#include "cli/translate/postponed.h"
 #include "containers/compose_labels.h"
 #include "containers/images/codec_credentials.h"
 #include "containers/images/pins.h"
@@ -362,7 +361,7 @@ static void take_search_result(struct cmp_choice *c,
         label_image_id(c, all, a, q);
     }
     if (!all->is_private) {
-        a->volume_facts = q->facts;
+        a->bridge_facts = q->facts;
     } else if (q->facts != NULL) {
         a->image_facts = q->facts;
     } else {
@@ -380,7 +379,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
         return;
     }
     json_auto_t *digests = cmp_digests_choose(c, all);
-    if (c->status != CLI_DONE || (!all->is_private && !cmp_anonymous_is_known(all))) {
+    if (c->status != CLI_DONE) {
         return;
     }
     for (size_t i = 0; i < all->count; i++) {

@@ -8,15 +8,13 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
-#include "cli/translate/ports.h"
 #include "cli/translate/values.h"
 
-/* The image's HEALTHCHECK, or NULL. The bridge form ignores it, also for built images. */
-static const json_t *image_check(const struct cmp_apps *all, const struct cmp_app *a)
+/* The image's HEALTHCHECK, or NULL. */
+static const json_t *image_check(const struct cmp_app *a)
 {
-    const json_t *check = json_object_get(a->image_facts, "healthcheck");
-    return all->is_private && json_is_object(check) ? check : NULL;
+    const json_t *check = json_object_get(cmp_known_facts(a), "healthcheck");
+    return json_is_object(check) ? check : NULL;
 }
 
 /* A test begins with CMD or CMD-SHELL, or is only NONE. */
@@ -26,10 +24,10 @@ static bool runs_command(const json_t *test)
     return kind != NULL && cmp_begins(kind, "CMD") && json_array_size(test) > 1;
 }
 
-bool cmp_image_may_check(const struct cmp_apps *all, const struct cmp_app *a)
+bool cmp_image_may_check(const struct cmp_app *a)
 {
-    return (all->is_private && a->image_facts == NULL) ||
-           runs_command(json_object_get(image_check(all, a), "Test"));
+    return cmp_known_facts(a) == NULL ||
+           runs_command(json_object_get(image_check(a), "Test"));
 }
 
 static json_int_t seconds_of(double own_ms, double image_ns, json_int_t usual)
@@ -68,14 +66,11 @@ command_check(const struct cmp_node *check, const json_t *image, const json_t *t
                      interval < 5 ? interval : 5);
 }
 
-/* Without a delay, the agent probes a starting instance early and often. Another delay is
- * another task, so a service keeps its stored one until it gets a new program. */
-static void drop_delay(struct cmp_apps *all, const struct cmp_app *a, json_t *check)
+/* Without a delay, the agent probes a starting instance early and often. */
+static void drop_delay(json_t *check)
 {
     mu_auto_free char *command = json_dumps(json_object_get(check, "command"), 0);
-    if (command != NULL && plug_command_may_run_early(command) &&
-        !CMP_KEEPS(all, a, CMP_OLD_CHECK_DELAY,
-                   .old_value = cli_integer(check, "delaySeconds"))) {
+    if (command != NULL && plug_command_may_run_early(command)) {
         cmp_json_set(check, "delaySeconds", json_integer(0));
     }
 }
@@ -83,10 +78,10 @@ static void drop_delay(struct cmp_apps *all, const struct cmp_app *a, json_t *ch
 /* While nobody can describe the image, the service keeps the command that it has. */
 static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
 {
-    const json_t *app = cmp_carried_image(all, a, a->image_facts);
+    const json_t *app = cmp_carried_image(all, a, cmp_known_facts(a));
     const json_t *check =
         cli_find(json_object_get(app, "healthChecks"), "protocol", "COMMAND");
-    if (!all->is_private || check == NULL) {
+    if (check == NULL) {
         return false;
     }
     cmp_json_add(a->json, "healthChecks", json_deep_copy(check));
@@ -95,37 +90,24 @@ static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
 
 /* Write `whenUnhealthy`. Returns true if the app has it. A check in `x-muster` asks for
  * Marathon's rules. */
-static bool limit_check(struct cmp_apps *all, struct cmp_app *a)
+static bool limit_check(struct cmp_app *a)
 {
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
-    if (!all->is_private || cmp_member(own, "whenUnhealthy") != NULL ||
+    if (cmp_member(own, "whenUnhealthy") != NULL ||
         cmp_member(own, "healthChecks") != NULL) {
-        return all->is_private && cmp_get(own, "whenUnhealthy") != NULL;
+        return cmp_get(own, "whenUnhealthy") != NULL;
     }
-    if (CMP_KEEPS(all, a, CMP_OLD_MARATHON_CHECKS,
-                  .instead = "A health check replaces an instance that fails it.",
-                  .correction =
-                      "Its health check does not stop an instance that is still "
-                      "starting, and traffic continues even if no instance is healthy. "
-                      "An instance that has become unhealthy is still replaced, unless "
-                      "you add 'x-muster: {whenUnhealthy: keep}'.")) {
-        return false;
-    }
-    bool replaces = CMP_KEEPS(all, a, CMP_OLD_REPLACE_UNHEALTHY);
-    cmp_json_set(a->json, "whenUnhealthy", json_string(replaces ? "replace" : "keep"));
+    cmp_json_set(a->json, "whenUnhealthy", json_string("keep"));
     return true;
 }
 
 /* A check that ends no starting container needs no more time than its file gives it. */
-static void shorten_grace(struct cmp_apps *all, const struct cmp_app *a, json_t *made)
+static void shorten_grace(const struct cmp_app *a, json_t *made)
 {
-    json_int_t longer = cli_integer(made, "gracePeriodSeconds");
     json_int_t exact = cli_integer(made, "intervalSeconds") +
                        seconds_of(cmp_number(a->service, "healthcheck.start_period", 0),
-                                  cli_number(image_check(all, a), "StartPeriod"), 0);
-    if (exact != longer && !CMP_KEEPS(all, a, CMP_OLD_LONG_GRACE, .old_value = longer)) {
-        cmp_json_set(made, "gracePeriodSeconds", json_integer(exact));
-    }
+                                  cli_number(image_check(a), "StartPeriod"), 0);
+    cmp_json_set(made, "gracePeriodSeconds", json_integer(exact));
 }
 
 /* The agent's early attempts do the work of `start_interval`. */
@@ -142,18 +124,11 @@ judge_start_interval(struct cmp_run *r, const struct cmp_node *check, const json
     }
 }
 
-/* Only the cautious order (starts/order.h) waits for a database without a check. */
-static bool wants_port_check(struct cmp_apps *all, const struct cmp_app *a)
-{
-    return cmp_get(a->service, "x-muster.healthChecks") == NULL &&
-           CMP_KEEPS(all, a, CMP_OLD_PORT_CHECK);
-}
-
 void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *check = cmp_get(a->service, "healthcheck"),
                           *own = cmp_get(check, "test");
-    const json_t *image = image_check(all, a);
+    const json_t *image = image_check(a);
     json_auto_t *test = cmp_first(own) != NULL
                             ? json_array()
                             : json_incref(json_object_get(image, "Test"));
@@ -161,31 +136,22 @@ void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
     {
         (void)json_array_append_new(test, json_string(word->text));
     }
-    int port = cmp_database_port(a);
     if (cmp_is(check, "disable", "true") ||
         (cmp_first(own) != NULL && strcmp(own->first->text, "NONE") == 0)) {
         cmp_app_parameter(a, "no-healthcheck", "true");
     } else if (runs_command(test)) {
         json_t *made = command_check(check, image, test);
-        drop_delay(all, a, made);
+        drop_delay(made);
         judge_start_interval(all->r, check, made);
-        if (limit_check(all, a)) {
-            shorten_grace(all, a, made);
+        if (limit_check(a)) {
+            shorten_grace(a, made);
         }
         cmp_json_add(a->json, "healthChecks", made);
     } else if (keep_stored_check(all, a)) {
-        (void)limit_check(all, a);
+        (void)limit_check(a);
     } else if (check != NULL) {
-        cmp_warn(all->r, check, "'healthcheck' has no effect without a 'test'. %s",
-                 all->is_private ? "The image has none that is known."
-                                 : "Muster does not use the image's own.");
-    } else if (port >= 0 && wants_port_check(all, a)) {
-        /* Many programs end if their database is not up, which would fail their release.
-         * This check makes them wait, and never replaces the database. */
-        cmp_json_add(a->json, "healthChecks",
-                     json_pack("{sssisisisisisi}", "protocol", "MESOS_TCP", "portIndex",
-                               port, "intervalSeconds", 3, "timeoutSeconds", 2,
-                               "gracePeriodSeconds", 300, "maxConsecutiveFailures", 0,
-                               "delaySeconds", 0));
+        cmp_warn(all->r, check,
+                 "'healthcheck' has no effect without a 'test'. The image has none that "
+                 "is known.");
     }
 }

@@ -8,6 +8,6 @@
 /* The app must have its port mappings. */
 void cmp_health_write(struct cmp_apps *all, struct cmp_app *a);
 /* Return true if the image has a HEALTHCHECK that counts, or may have one. */
-bool cmp_image_may_check(const struct cmp_apps *all, const struct cmp_app *a);
+bool cmp_image_may_check(const struct cmp_app *a);
 
 #endif

@@ -141,37 +141,6 @@ static bool is_for_replicas(const struct cmp_apps *all,
            !cmp_must_spread(a);
 }
 
-static size_t count_homes(const struct cmp_apps *all, const char *id, const char *volume)
-{
-    size_t i, count = 0;
-    const json_t *row;
-    json_array_foreach (all->cluster->volumes, i, row) {
-        count += cmp_is_home_of(row, id) && cli_is(row, "path", volume);
-    }
-    return count;
-}
-
-static bool has_primary(const struct cmp_app *a)
-{
-    CMP_EACH(entry, cmp_get(a->service, "x-muster.expose"))
-    {
-        if (cmp_get(entry, "roleCheck") != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void note_split_path(struct cmp_apps *all,
-                            const struct cmp_store *store,
-                            const struct cmp_app *owner)
-{
-    if (count_homes(all, owner->id, store->name) == 1 && !has_primary(owner)) {
-        cmp_json_set(all->out->split_paths, owner->id,
-                     json_string(cmp_text(store->at, "target", "")));
-    }
-}
-
 /* A service that writes the dump of its backup into the store must own it. */
 static const struct cmp_app *find_dumper(const struct cmp_apps *all,
                                          const struct cmp_store *store)
@@ -256,7 +225,6 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
                   store->shown, owner->service->key);
     } else if (cmp_text(store->at, "source", "")[0] != '\0' &&
                store->separated_at == NULL) {
-        note_split_path(all, store, owner);
         cmp_warn(all->r, store->at,
                  "Each instance of '%s' gets its own volume '%s'. They share no files, "
                  "unless a new volume has 'x-muster: {mounts: {%s: {shared: true}}}'.",

@@ -16,7 +16,7 @@
 #include "cli/images/key_files.h"
 #include "cli/translate/blobs.h"
 #include "cli/translate/copies.h"
-#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stored/uses.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
@@ -179,10 +179,13 @@ static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const cha
     return true;
 }
 
-static struct cmp_default visible_key_at(struct cmp_run *r, const struct cmp_node *file)
+/* Whether the stored entry of `files` shows this content already. */
+static bool shows_content(const json_t *old, const struct mu_buf *bytes)
 {
-    return (struct cmp_default){.old = CMP_OLD_VISIBLE_KEY,
-                                .subject = cmp_absolute(r, cmp_text(file, "path", ""))};
+    json_auto_t *encoded = base64_json(mu_buf_str(bytes), bytes->len);
+    return json_equal(json_object_get(old, "base64"), encoded) ||
+           (strlen(mu_buf_str(bytes)) == bytes->len &&
+            cli_is(old, "text", mu_buf_str(bytes)));
 }
 
 /* Return true if the content of a key file has become a stored secret. `is_suspect`: the
@@ -202,7 +205,6 @@ static bool store_as_secret(struct mounting *m,
     if (!m->all->is_private || bytes->len == 0 || !(is_key || is_suspect || was_secret)) {
         return false;
     }
-    struct cmp_default visible = visible_key_at(m->r, file);
     bool is_large = bytes->len > SECRET_BYTES_MAX;
     if (is_large || (!was_secret && m->all->cluster->lacks_secrets)) {
         cmp_warn(m->r, file, "Everybody who may see the app can read %s, because %s.",
@@ -210,17 +212,18 @@ static bool store_as_secret(struct mounting *m,
                  is_large
                      ? "a secret has at most 256 KiB"
                      : "the masters store no secrets. See 'muster secret key create'");
-        if (!is_large) {
-            cmp_default_keep(m->all, m->a, visible);
-        }
         return false;
     }
-    visible.correction = mu_arena_printf(
-        &m->r->arena,
-        "%s becomes a stored secret. Earlier versions of the app still show it.",
-        at.target);
-    if (cmp_keeps(m->all, m->a, visible)) {
-        return false;
+    /* The masters may have got their key for secrets since the last deploy. */
+    if (shows_content(old, bytes)) {
+        if (cmp_files_must_wait(m->all, m->a)) {
+            return false;
+        }
+        (void)json_array_append_new(
+            m->all->out->corrections,
+            json_pack(
+                "{s:s, s:s+}", "id", m->a->id, "text", at.target,
+                " becomes a stored secret. Earlier versions of the app still show it."));
     }
     const struct cmp_app *owner = m->a->original != NULL ? m->a->original : m->a;
     const char *place = mu_arena_printf(&m->r->arena, "%s:%s", owner->name, at.target);
@@ -239,17 +242,9 @@ static bool fill_file(struct mounting *m,
                       const char *path,
                       const struct mu_buf *bytes)
 {
-    const struct cmp_default visible = visible_key_at(m->r, file);
     bool looks_secret = path != NULL && cmp_copies_look_secret(file, path);
-    /* A mere suspicion is not worth the restart of a service that has a plain copy. */
-    bool stays = looks_secret && cmp_get(file, "owner") == NULL &&
-                 cmp_default_state(m->all, m->a, visible) == CMP_KEEPS_OLD;
-    if (store_as_secret(m, file, path, bytes,
-                        m->is_suspect || (looks_secret && !stays))) {
+    if (store_as_secret(m, file, path, bytes, m->is_suspect || looks_secret)) {
         return true;
-    }
-    if (stays && bytes->len > 0) {
-        cmp_default_keep(m->all, m->a, visible);
     }
     put_content(m, file, mu_buf_str(bytes), bytes->len);
     return path == NULL || (m->all->is_private && bytes->len == 0) ||
@@ -639,9 +634,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
         if (strstr(source, "/docker.sock") != NULL && m->all->cluster->host_count != 1) {
             cmp_warn(m->r, entry,
                      "Through this socket, the service sees only the containers of its "
-                     "own host%s.",
-                     m->all->is_private ? ""
-                                        : ", and neither Swarm nor Compose's labels");
+                     "own host.");
         }
         if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL ||
             (m->all->is_private && plug_is_stateless_path(source))) {
@@ -699,7 +692,7 @@ static const char *engine_volume_name(const struct mounting *m,
         return usual;
     }
     mu_auto_free char *own = plug_own_volume_name(m->a->id, volume->key);
-    bool is_walled = m->all->cluster->approvals != NULL;
+    bool is_walled = m->all->is_private && m->all->cluster->approvals != NULL;
     return is_mounted_now(m->all, own) || (is_walled && !is_mounted_now(m->all, usual))
                ? mu_arena_strdup(&m->r->arena, own)
                : usual;

@@ -9,8 +9,8 @@
 #include "cli/fields.h"
 #include "cli/translate/blobs.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/holders.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 #include "interfaces/folders.h"
@@ -203,23 +203,11 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
         needs_frame(path) || (path == path->root && cmp_path_file_count(path) == 0);
     json_auto_t *hash =
         json_string(sends_nothing && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
-    bool is_corrected = cli_is(path->scan, "plainHash", old) &&
-                        !cli_is(path->scan, "hash", old) &&
-                        cmp_path_rule(p->wished_sends, path) == NULL;
-    bool waits =
-        is_corrected &&
-        CMP_KEEPS(p->all, a, CMP_OLD_NO_IGNORED_FILES, .subject = path->key,
-                  .correction = mu_arena_printf(
-                      &p->r->arena,
-                      "The read-only directory '%s' gets the files that git ignores. "
-                      "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
-                      path->key));
     /* A folder that gets no files lacks both objects, and a new service has no label. */
     (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
     (void)json_object_set(json_object_get(path->root->order, "before"), label,
                           json_object_get(json_object_get(stored, "labels"), label));
-    cmp_json_set(json_object_get(a->json, "labels"), label,
-                 waits ? json_string(old) : json_incref(hash));
+    cmp_json_set(json_object_get(a->json, "labels"), label, json_incref(hash));
 }
 
 /* The files label cannot restart a service if only the volume's files were outdated. A

@@ -15,7 +15,6 @@
 #include "cli/translate/blobs.h"
 #include "cli/translate/carried.h"
 #include "cli/translate/copies.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/holders.h"
 #include "cli/translate/names/moved_paths.h"
 #include "cli/translate/path_results.h"
@@ -355,11 +354,6 @@ static enum path_kind given_kind(const struct local_path *path, enum path_kind s
     return path->has_volume && stored == PATH_OPEN ? PATH_DATA : PATH_OPEN;
 }
 
-static bool has_deployers(const struct path_plan *p)
-{
-    return p->all->cluster->deployers == CMP_HAS_DEPLOYERS;
-}
-
 static bool needs_several_hosts(const struct cmp_app *a)
 {
     return (cmp_replicas(a) > 1 && cmp_must_spread(a)) ||
@@ -373,9 +367,7 @@ static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
     if (looks_like_data(p, path->local)) {
         return PATH_BOTH;
     }
-    /* Beside older hosts, a deployer may mount no single file of a volume. */
-    bool stays_copy = p->all->cluster->deployers != CMP_NO_DEPLOYERS ||
-                      !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
+    bool stays_copy = !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *old = cmp_copies_stored(&path->mounts.v[i]);
         stays_copy |= old != NULL && json_object_get(old, "owner") == NULL;
@@ -396,11 +388,6 @@ static void review_text(struct path_plan *p, struct local_path *path)
     if (!path->is_written || path->wished == PATH_FILES) {
         path->kind = PATH_FILES;
         path->has_volume = path->is_text = false;
-    } else if (has_deployers(p)) {
-        cmp_warn(p->r, path->at,
-                 "A deployer cannot release a service that may write to the single file "
-                 "'%s', until all hosts have version 0.4.0.",
-                 path->key);
     }
 }
 

@@ -9,7 +9,6 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/networks.h"
 #include "cli/translate/values.h"
 #include "os/beyond_posix.h"
@@ -25,36 +24,35 @@ enum {
 static const struct known_image {
     const char *names; /* the last part of the repository, each between blanks */
     unsigned ports[3];
-    bool is_database; /* its first port opens only when it is ready */
 } known_images[] = {
-    {" postgres postgresql postgis timescaledb pgvector ", {5432}, true},
-    {" mysql mariadb percona percona-server mysql-server ", {3306}, true},
-    {" redis valkey keydb redis-stack-server dragonfly ", {6379}, true},
-    {" mongo mongodb ", {27017}, true},
-    {" memcached ", {11211}, true},
-    {" rabbitmq ", {5672, 15672}, true},
-    {" nats ", {4222}, true},
-    {" couchdb ", {5984}, true},
-    {" influxdb ", {8086}, true},
-    {" elasticsearch opensearch ", {9200}, false},
-    {" cassandra scylla ", {9042}, false},
-    {" clickhouse clickhouse-server ", {8123, 9000}, false},
-    {" zookeeper cp-zookeeper ", {2181}, false},
-    {" kafka cp-kafka ", {9092}, false},
-    {" etcd ", {2379}, false},
-    {" neo4j ", {7474, 7687}, false},
-    {" minio php ", {9000}, false},
-    {" meilisearch ", {7700}, false},
-    {" solr ", {8983}, false},
-    {" eclipse-mosquitto ", {1883}, false},
-    {" mailhog mailpit ", {1025, 8025}, false},
-    {" prometheus ", {9090}, false},
-    {" alertmanager ", {9093}, false},
-    {" node-exporter ", {9100}, false},
-    {" grafana ", {3000}, false},
-    {" loki ", {3100}, false},
-    {" nginx httpd caddy whoami wordpress nextcloud ", {80}, false},
-    {" tomcat keycloak adminer nginx-unprivileged ", {8080}, false},
+    {" postgres postgresql postgis timescaledb pgvector ", {5432}},
+    {" mysql mariadb percona percona-server mysql-server ", {3306}},
+    {" redis valkey keydb redis-stack-server dragonfly ", {6379}},
+    {" mongo mongodb ", {27017}},
+    {" memcached ", {11211}},
+    {" rabbitmq ", {5672, 15672}},
+    {" nats ", {4222}},
+    {" couchdb ", {5984}},
+    {" influxdb ", {8086}},
+    {" elasticsearch opensearch ", {9200}},
+    {" cassandra scylla ", {9042}},
+    {" clickhouse clickhouse-server ", {8123, 9000}},
+    {" zookeeper cp-zookeeper ", {2181}},
+    {" kafka cp-kafka ", {9092}},
+    {" etcd ", {2379}},
+    {" neo4j ", {7474, 7687}},
+    {" minio php ", {9000}},
+    {" meilisearch ", {7700}},
+    {" solr ", {8983}},
+    {" eclipse-mosquitto ", {1883}},
+    {" mailhog mailpit ", {1025, 8025}},
+    {" prometheus ", {9090}},
+    {" alertmanager ", {9093}},
+    {" node-exporter ", {9100}},
+    {" grafana ", {3000}},
+    {" loki ", {3100}},
+    {" nginx httpd caddy whoami wordpress nextcloud ", {80}},
+    {" tomcat keycloak adminer nginx-unprivileged ", {8080}},
 };
 
 static const struct known_image *known_image_of(const struct cmp_app *a)
@@ -218,7 +216,6 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
         }
     }
     const struct known_image *known = known_image_of(a);
-    a->is_database = known != NULL && known->is_database;
     for (size_t i = 0; known != NULL && known->ports[i] != 0; i++) {
         add_app_port(a, (struct cmp_port){.number = known->ports[i], .is_guessed = true});
     }
@@ -241,9 +238,7 @@ static void add_alias(struct cmp_apps *all,
     /* Several services may have one alias, but an app's own name always wins. */
     if (taken != NULL && a->is_private &&
         strcmp(all->v[json_integer_value(taken)].name, name) != 0 &&
-        a->aliases->count < ALIASES_MAX &&
-        !CMP_KEEPS(all, a, CMP_OLD_NO_SHARED_ALIAS, .subject = name,
-                   .is_unused = a->is_job)) {
+        a->aliases->count < ALIASES_MAX) {
         cmp_put_text(all->r, a->aliases, name, "");
         return;
     }
@@ -352,7 +347,6 @@ static void note_mention(struct mention_search *m,
         m->has_found_itself = true;
         return;
     }
-    m->caller->calls[other - m->all->v] = true;
     other->named_at = other->named_at != NULL ? other->named_at : at;
 }
 
@@ -678,51 +672,4 @@ void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
                  cmp_has_address(a) ? "give it 'expose: [PORT]'"
                                     : "remove its 'network_mode'");
     }
-}
-
-int cmp_database_port(const struct cmp_app *a)
-{
-    static const char *const settings[] = {"environment", "command"};
-    static const char *const signs[] = {"port", "listen", "bind", "socket",
-                                        "addr", "conf",   "ssl",  "tls"};
-    const struct known_image *known = known_image_of(a);
-    if (!a->is_database || cmp_get(a->service, "entrypoint") != NULL ||
-        cmp_get(a->service, "configs") != NULL) {
-        return -1;
-    }
-    CMP_EACH(volume, cmp_get(a->service, "volumes"))
-    {
-        const char *target = cmp_text(volume, "target", "");
-        if (strstr(target, "etc/") != NULL || strstr(target, "conf") != NULL) {
-            return -1;
-        }
-    }
-    /* The image may also run one of its tools. */
-    const struct cmp_node *program = cmp_first(cmp_get(a->service, "command"));
-    if (program != NULL && program->text[0] != '-' &&
-        strstr(program->text, "-server") == NULL &&
-        strstr(" postgres mysqld mariadbd mongod memcached ", program->text) == NULL) {
-        return -1;
-    }
-    for (size_t i = 0; i < MU_COUNT_OF(settings); i++) {
-        CMP_EACH(n, cmp_get(a->service, settings[i]))
-        {
-            for (size_t k = 0; k < MU_COUNT_OF(signs); k++) {
-                if (os_find_caseless(n->key != NULL ? n->key : n->text, signs[k]) !=
-                        NULL ||
-                    strncasecmp(n->text, "-p", 2) == 0) {
-                    return -1;
-                }
-            }
-        }
-    }
-    size_t index;
-    const json_t *mapping;
-    json_array_foreach (json_object_get(a->container, "portMappings"), index, mapping) {
-        if (json_integer_value(json_object_get(mapping, "containerPort")) ==
-            known->ports[0]) {
-            return (int)index;
-        }
-    }
-    return -1;
 }

@@ -9,8 +9,7 @@
 
 #include "cli/translate/apps.h"
 
-/* Find the ports and further names of all apps, and set their `calls`. The apps must
- * have their files. */
+/* Find the ports and further names of all apps. The apps must have their files. */
 void cmp_ports_find(struct cmp_apps *all);
 /* Publish ports at other numbers: as the stored apps remember, and then as the values of
  * --port say. */
@@ -21,8 +20,5 @@ void cmp_ports_label(struct cmp_app *a);
 const char *cmp_port_name(struct cmp_run *r, const struct cmp_port *port);
 /* Write the port mappings, `expose` and the further names. */
 void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
-/* The index of the mapping that is open once a well-known database is ready, or -1 if
- * the service is no such database, or may have settings that change that port. */
-int cmp_database_port(const struct cmp_app *a);
 
 #endif

@@ -1,9 +1,7 @@
 /* See stack.h. */
 #include "cli/translate/stack.h"
 
-#include "cli/fields.h"
 #include "cli/volumes/scan.h"
-#include "os/beyond_posix.h"
 
 void cli_stack_init(struct cli_stack *stack)
 {
@@ -14,9 +12,8 @@ void cli_stack_init(struct cli_stack *stack)
         .folders = json_array(),
         .holder_hosts = json_object(),
         .temporary_paths = json_object(),
-        .split_paths = json_object(),
         .fresh_volumes = json_object(),
-        .kept_defaults = json_object(),
+        .ending_defaults = json_object(),
         .corrections = json_array(),
         .postponed = json_array(),
         .repeatable_jobs = json_array(),
@@ -32,8 +29,6 @@ static void release_cluster_state(struct cmp_cluster *c)
     json_decref(c->networks);
     json_decref(c->approvals);
     json_decref(c->secret_names);
-    json_decref(c->oldest_master);
-    json_decref(c->oldest_agent);
 }
 
 void cli_stack_release(struct cli_stack *stack)
@@ -50,9 +45,8 @@ void cli_stack_release(struct cli_stack *stack)
     cli_scans_destroy(stack->scans);
     json_decref(stack->holder_hosts);
     json_decref(stack->temporary_paths);
-    json_decref(stack->split_paths);
     json_decref(stack->fresh_volumes);
-    json_decref(stack->kept_defaults);
+    json_decref(stack->ending_defaults);
     json_decref(stack->corrections);
     json_decref(stack->postponed);
     json_decref(stack->repeatable_jobs);
@@ -62,22 +56,4 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->awaited_jobs);
     json_decref(stack->run_secrets);
     *stack = (struct cli_stack){0};
-}
-
-static bool runs_version_before(const json_t *host, const char *version)
-{
-    return host != NULL && os_compare_numbered(cli_text(host, "version"), version) < 0;
-}
-
-const json_t *
-cmp_host_before(const struct cmp_cluster *c, enum cmp_hosts hosts, const char *version)
-{
-    if (runs_version_before(c->oldest_master, version)) {
-        return c->oldest_master;
-    }
-    if (hosts == CMP_MASTERS_AND_AGENTS &&
-        runs_version_before(c->oldest_agent, version)) {
-        return c->oldest_agent;
-    }
-    return NULL;
 }

@@ -12,12 +12,8 @@
 
 #include "cli/translate/reading/provenance.h"
 
-/* Whether somebody below the role `admin` may release the project. */
-enum cmp_deployers { CMP_NO_DEPLOYERS, CMP_HAS_DEPLOYERS, CMP_UNKNOWN_DEPLOYERS };
-
-enum cmp_hosts { CMP_MASTERS, CMP_MASTERS_AND_AGENTS };
-
-/* What the leader has reported. The bridge form has only `apps` and `oldest_master`. */
+/* What the leader has reported. The bridge form has only `apps`, `jobs` and `approvals`.
+ */
 struct cmp_cluster {
     json_t *apps;     /* the project's, with their tasks. NULL: no cluster was asked */
     json_t *jobs;     /* the stored definitions of the jobs that the files name */
@@ -27,11 +23,8 @@ struct cmp_cluster {
      * container or a volume. */
     json_t *approvals;
     json_t *secret_names; /* a name -> the row of a secret that the user may see */
-    /* Each has a "hostname" and a "version". NULL if no version is known. */
-    json_t *oldest_master, *oldest_agent;
     size_t host_count;
-    enum cmp_deployers deployers; /* only asked beside hosts before 0.4.0 */
-    bool lacks_secrets;           /* the masters cannot store secrets */
+    bool lacks_secrets; /* the masters cannot store secrets */
 };
 
 /* What a preview has only with --preview-keep. */
@@ -87,13 +80,10 @@ struct cli_stack {
     struct cli_scans *scans; /* owned; see cli/volumes/scan.h */
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
-    /* A service's id -> the path of existing data that further replicas would not get.
-     * Only for cli/apply/unguarded.h. */
-    json_t *split_paths;
-    json_t *fresh_volumes; /* Docker Compose's name of a new volume -> Muster's name */
+    json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
 
-    json_t *kept_defaults; /* a service's id -> the list of its old defaults */
-    json_t *corrections;   /* [{"id", "text", "member"}], for cli/apply/corrected.h */
+    json_t *ending_defaults; /* the keys are the messages of kept_defaults.h */
+    json_t *corrections;     /* [{"id", "text"}], for cli/apply/corrected.h */
     json_t *postponed; /* the ids of services with a change that waits for a restart */
     json_t *repeatable_jobs; /* the definitions that cli/apply/again.h may run again */
 
@@ -108,9 +98,5 @@ struct cli_stack {
 /* Create the empty lists and objects that a translation fills. */
 void cli_stack_init(struct cli_stack *stack);
 void cli_stack_release(struct cli_stack *stack);
-
-/* One of `hosts` that runs a version before `version`, or NULL. */
-const json_t *
-cmp_host_before(const struct cmp_cluster *c, enum cmp_hosts hosts, const char *version);
 
 #endif

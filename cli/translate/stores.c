@@ -11,10 +11,9 @@
 #include "cli/volumes/backups.h"
 
 enum {
-    /* A size limits nothing. The CLI of 0.4.0 keeps exactly this one, and would raise any
-     * other small size to its own default. */
+    /* A size limits nothing, but another size would restart the volume's owner. */
     STORE_USUAL_MB = 16,
-    STORE_FORMER_MB = 1024, /* that default */
+    STORE_FORMER_MB = 1024, /* stored volumes may have this size */
     STORE_WORDS_MAX = 40,
 };
 
@@ -190,7 +189,6 @@ double cmp_store_usual_mb(const struct cmp_apps *all,
     }
     size_t i;
     const json_t *row;
-    /* A CLI of 0.4.0 would raise the size to any guess but its default. */
     double mb = store->former_mb == STORE_FORMER_MB ? STORE_USUAL_MB : store->former_mb;
     json_array_foreach (all->cluster->volumes, i, row) {
         double row_mb = cli_number(row, "size") / 1048576;

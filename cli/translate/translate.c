@@ -10,7 +10,6 @@
 #include "cli/translate/backups.h"
 #include "cli/translate/builds.h"
 #include "cli/translate/connections.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/deploy.h"
 #include "cli/translate/description.h"
 #include "cli/translate/engine/hooks.h"
@@ -21,6 +20,7 @@
 #include "cli/translate/health.h"
 #include "cli/translate/holders.h"
 #include "cli/translate/jobs.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/mounts.h"
 #include "cli/translate/networks.h"
 #include "cli/translate/places.h"
@@ -202,7 +202,6 @@ static void begin_app(struct cmp_apps *all, struct cmp_node *service)
     a->id = mu_arena_printf(&all->r->arena, "%s/%s", all->group, name);
     cmp_job_begin(all, a);
     a->aliases = cmp_new(all->r, CLI_NODE_MAP, service);
-    a->kept_defaults = cmp_new(all->r, CLI_NODE_MAP, service);
     a->json = json_pack("{sss{sss{}s[]}}", "id", a->id, "container", "type", "DOCKER",
                         "docker", "volumes");
     a->container = json_object_get(a->json, "container");
@@ -257,7 +256,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     cmp_rerun_write(all, a);
     cmp_networks_label(all, a);
     cmp_ports_label(a);
-    cmp_defaults_write(all, a);
+    cmp_kept_write(all, a);
 }
 
 /* The name may be a path, such as team/shop. */
@@ -299,11 +298,6 @@ static void translate_services(struct cmp_apps *all,
     if (all->count == cmp_get(all->root, "services")->count) {
         cmp_part_choose(all, &request->wishes);
         cmp_networks_begin(all, request->choose_form(request->arg, all));
-        if (all->drops_defaults && !all->is_private) {
-            cmp_error(all->r, NULL,
-                      "The bridge network mode has only the old defaults. For "
-                      "--drop-kept-defaults, also give --network=private.");
-        }
         if (request->store_credentials != NULL) {
             request->store_credentials(request->arg, all);
         }
@@ -459,7 +453,6 @@ void cmp_translate(const struct cmp_world *world,
                            .keeps_mount_data = request->keeps_mount_data,
                            .prunes = request->prunes,
                            .is_brief = request->is_brief,
-                           .drops_defaults = request->drops_defaults,
                            .cluster = &stack->cluster,
                            .restarting = request->restarting,
                            .repaired = request->repaired,

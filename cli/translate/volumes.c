@@ -10,12 +10,12 @@
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
 #include "cli/translate/copies.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/engine/hooks.h"
 #include "cli/translate/engine/sharing.h"
 #include "cli/translate/holders.h"
 #include "cli/translate/names/volume_keys.h"
 #include "cli/translate/paths.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 

@@ -51,6 +51,10 @@ def projects_are_read_as_compose_reads_them():
             for key, declared in answer.get(section, {}).items():
                 if declared["name"] == f"{answer['name']}_{key}":
                     del declared["name"]
+        # Compose turns a link into a dependency with `restart`. In Muster, the name of a link outlasts a restart of its service.
+        for service in answer["services"].values():
+            for link in service.get("links", []):
+                del service["depends_on"][link.split(":")[0]]["restart"]
         with tempfile.TemporaryDirectory() as scratch:
             copy = shutil.copytree(project, pathlib.Path(scratch) / project.name)
             (copy / "answer.json").write_text(json.dumps(answer))
@@ -71,6 +75,10 @@ def parameters(*pairs):
     return [dict(zip(("key", "value"), pair.split(" ", 1))) for pair in pairs]
 
 
+def usual(project, service):
+    return "cpu-shares 102", f"label com.docker.compose.project={project}", f"label com.docker.compose.service={service}"
+
+
 STOPS_FIRST = {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}
 RESULTS = {
     "shop": {
@@ -78,20 +86,19 @@ RESULTS = {
                                  {"containerPath": "/var/lib/postgresql/data", "hostPath": "db_data", "mode": "RW"}],
         "db.files": [{"path": "/run/secrets/db_password", "secret": "shop/db_password"}], "db.expose": [{"port": "tcp-5432", "as": 5432}],
         "db.healthChecks": [{"protocol": "COMMAND", "command": {"value": "pg_isready -U $POSTGRES_USER"}, "intervalSeconds": 5, "timeoutSeconds": 3,
-                             "gracePeriodSeconds": 65, "maxConsecutiveFailures": 4, "delaySeconds": 5}],
+                             "gracePeriodSeconds": 5, "maxConsecutiveFailures": 4, "delaySeconds": 5}],
         "db.upgradeStrategy": STOPS_FIRST, "db.dependencies": None, "queue.expose.1.as": 6380, "queue.healthChecks": None,
         "web.expose": [{"port": "tcp-80", "as": 80, "public": 8000}], "web.instances": 2, "web.upgradeStrategy": None, "web.release": {"watchSeconds": 5},
-        "web.labels": {"MUSTER_PORT_VARIABLES": "false"}, "web.cpus": 0.1, "web.mem": 64, "web.resourceLimits": {"cpus": "unlimited", "mem": "unlimited"},
-        "worker.dependencies": ["/shop/db", "/shop/queue", "/shop/web"]},
-    "blog": {"blog-db.healthChecks.0.protocol": "MESOS_TCP", "blog-db.healthChecks.0.maxConsecutiveFailures": 0,
-             "blog-db.container.portMappings.0.labels": {"VIP_0": "/blog-database.blog.muster:3306"}},
-    "catalog": {"postgres.expose.1.as": 5433, "wiki.container.docker.parameters": parameters("hostname wiki"), "wiki.resourceLimits.mem": 1024},
-    "commands": {"both.container.docker.parameters": parameters("entrypoint /bin/tini"), "plain.taskKillGracePeriodSeconds": 90},
+        "web.labels": {"MUSTER_PORT_VARIABLES": "false"}, "web.cpus": 0.01, "web.mem": 32, "web.resourceLimits": {"cpus": "unlimited", "mem": "unlimited"},
+        "worker.dependencies": None},
+    "blog": {"blog-db.healthChecks": None, "blog-db.container.portMappings.0.labels": {"VIP_0": "/blog-database.blog.muster:3306"}},
+    "catalog": {"postgres.expose.1.as": 5433, "wiki.container.docker.parameters.0": {"key": "hostname", "value": "wiki"}, "wiki.resourceLimits.mem": 1024},
+    "commands": {"both.container.docker.parameters": parameters("entrypoint /bin/tini", *usual("commands", "both")), "plain.taskKillGracePeriodSeconds": 90},
     "hardened": {"app.mem": 128, "app.resourceLimits": {"cpus": 1.5, "mem": 512}, "app.container.docker.forcePullImage": True,
                  "app.container.docker.parameters.7.value": "1610612736", "app.container.docker.parameters.9.value": "nofile=1024:4096",
-                 "root.container.docker.parameters": parameters("add-host gateway:10.0.0.1", "pid host", "no-healthcheck true")},
+                 "root.container.docker.parameters": parameters("add-host gateway:10.0.0.1", "pid host", "no-healthcheck true", *usual("hardened", "root"))},
     "migration": {"web.release.before": ["migration.migrate", "migration.load-data"], "web.dependencies": ["/migration/db", "/migration/search"],
-                  "worker.release.before": ["migration.migrate"], "worker.dependencies": ["/migration/db", "/migration/web"], "db.dependencies": None,
+                  "worker.release.before": ["migration.migrate"], "worker.dependencies": ["/migration/db"], "db.dependencies": None,
                   "load-data.run.restart": {"policy": "ON_FAILURE", "retries": 3}, "load-data.run.files.0.secret": "migration/password",
                   "load-data.run.resourceLimits.mem": "unlimited", "migrate.run.restart": None, "migrate.run.like": "/migration/db",
                   "migrate.run.likeVolumes": True, "migrate.run.placement.constraints": [{"attribute": "disk", "operator": "LIKE", "value": "ssd"}]},
@@ -111,7 +118,7 @@ RESULTS = {
                 "reader.container.docker.parameters.1.value": "type=volume,target=/shared,source=storage_shared,volume-driver=local,"
                 'volume-opt=device=:/exports/shared,"volume-opt=o=addr=10.0.0.2,rw",volume-opt=type=nfs,readonly'},
     "voting": {"vote.upgradeStrategy": {"minimumHealthCapacity": 0.6666, "maximumOverCapacity": 0}, "vote.release": {"watchSeconds": 20, "onFailure": "pause"},
-               "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": ["/voting/redis"]},
+               "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": None},
 }
 WARNINGS = {
     "shop": [], "blog": [], "names": ["7:7: The name 'mailer' does not resolve"], "proxy": [],
@@ -119,7 +126,7 @@ WARNINGS = {
     "catalog": ["30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
-    "storage": ["the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["max_attempts", "on-failure"],
+    "storage": ["the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": [],
 }
 
 
@@ -206,33 +213,28 @@ def a_project_keeps_its_form():
         check("first applied without" in muster(scratch, "diff", *words).stderr, "a job keeps the form if no app has one")
 
 
-def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
-    text = "services:\n  plain: {image: a, scale: 0%s}\n  routed: {image: a, scale: 0, expose: [81], deploy: {labels: [traefik.enable=true]}}\n"
+def a_harmful_default_ends_only_on_request():
+    text = "services:\n  web: {image: a, scale: 0, environment: [DATA]%s}\n"
     with tempfile.TemporaryDirectory() as scratch, Cluster(docker="", agent_flags=STARTS_NOTHING) as c:
-        def apply(more):
+        def apply(more, *flags, code=0):
             pathlib.Path(scratch, "compose.yaml").write_text(text % more)
-            done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=old")
+            done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=old", *flags, code=code)
             return done.stdout + done.stderr
 
-        def stored(name):
-            return c.get(f"/v2/apps/old/{name}?embed=app.muster")["app"]
+        def stored():
+            return c.get("/v2/apps/old/web?embed=app.muster")["app"]
 
         apply("")
-        for name in ("plain", "routed"):  # as version 0.3.0 has stored them
-            container = stored(name)["container"]
-            container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] not in ("label", "expose")]
-            c.accepted("PUT", f"/v2/apps/old/{name}?force=true", {"container": container, "dockerStop": False, "keptDefaults": None})
-        said = apply("")
-        check("Correction of /old/routed: Traefik" in said and "update /old/plain" not in said, "only the routed service is corrected", said)
-        values = {p["value"] for p in stored("routed")["container"]["docker"]["parameters"]}
-        check({"81", "traefik.enable=true"} <= values and not stored("routed").get("dockerStop"), "it keeps its stop", stored("routed"))
-        apply(", x-muster: {dockerStop: true}")
+        container = stored()["container"]  # as version 0.3.0 has stored it
+        container["docker"]["parameters"] = []
+        c.accepted("PUT", "/v2/apps/old/web?force=true", {"container": container, "dockerStop": False, "keptDefaults": None})
+        version = stored()["version"]
+        check("environment: {DATA: VALUE}" in apply("", code=1) and stored()["version"] == version, "apply names the line, and changes nothing")
+        apply("", "--drop-kept-defaults")
+        check(stored()["dockerStop"] and stored()["keptDefaults"] == [], "the flag ends all old defaults", stored())
+        apply(", x-muster: {env: {DATA: /data}, dockerStop: false}")
         apply("")
-        check(stored("plain").get("dockerStop"), "a written setting ends the old default")
-        check(stored("routed")["keptDefaults"] == ["muster-stop"], "the leader stores the list", stored("routed"))
-        apply(", x-muster: {dockerStop: false}")
-        apply("")
-        check(stored("plain").get("dockerStop"), "a removed setting returns to its default")
+        check(stored().get("dockerStop") and "DATA" not in stored()["env"], "a removed setting returns to its default", stored())
 
 
 def the_leader_keeps_no_removed_setting():
@@ -457,7 +459,7 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
-                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs,
+                 a_harmful_default_ends_only_on_request,
                  the_leader_keeps_no_removed_setting, a_hook_leaves_replicas_their_own_volumes, a_hook_pulls_like_its_service,
                  faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps, only_another_behaviour_gets_a_warning,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

@@ -20,8 +20,6 @@ from volume_files import count_reads, put
 NEW = os.path.abspath(cluster.MUSTER)
 LARGE = "x" * 600_000
 KEY = "-----BEGIN PRIVATE KEY-----\n" + "hidden" * 11 + "\n"
-OLD_AGENT = {"/muster/nodes": {"nodes": [{"hostname": "old", "version": "0.4.0"}]}}
-OLD_MASTER = {"/muster/status": {"masters": [{"hostname": "old", "version": "0.4.0"}]}}
 SITE = ["./site:/site:ro"]
 
 
@@ -168,12 +166,10 @@ def a_fresh_clone_warns_of_ignored_files():
 
 
 def a_removed_mount_blocks_nothing():
-    for older in {}, OLD_AGENT:
+    for mounts in {}, {"/sub": "copies"}:
         with project() as p:
             put(p.folder, {"site/index": "1", "site/sub/big": LARGE})
-            p.answers = older
-            p.release(web=["./site/sub:/sub:ro"])
-            p.answers = {}
+            p.release(web=wish(["./site/sub:/sub:ro"], mounts))
             shutil.rmtree(p.folder / "site/sub")
             p.release(web=SITE)
             check("borrows" not in p.apps["web"], "the directory around it is a copy", p.apps)
@@ -193,20 +189,16 @@ def the_limit_names_the_way_forward():
 
 
 def a_volume_is_left_when_its_files_change():
-    for older, mount, path in (OLD_AGENT, "./site:/m:ro", "site/big"), (OLD_MASTER, "./one:/m:ro", "one"):
+    for mount, path in ("./site:/m:ro", "site/big"), ("./one:/m:ro", "one"):
         with project() as p:
             p.put(path, LARGE)
-            p.answers = older
-            check("The host old has version 0.4.0" in p.release(web=[mount]) and p.place("web", "/m"), "an older host needs the volume", p.apps)
-            p.put(path, LARGE + "2")
-            check("stays in a volume" in p.release(web=[mount]), "also for changed files")
-            before, p.answers = dict(p.apps), {}
+            p.release(web=wish([mount], {"/m": "copies"}))
+            check(p.place("web", "/m"), "a plain copy of this size needs a volume", p.apps)
+            before = dict(p.apps)
             p.release(web=[mount])
-            # A newer master also stores the description of a service, which restarts nothing.
-            before, after = ({name: {**app, "compose": None} for name, app in apps.items()} for apps in (before, p.apps))
-            check(after == before, "the upgrade changes nothing", p.apps)
+            check(p.apps == before, "the same files change nothing", p.apps)
             check(p.said.count("To free them, change a file") == 1, "diff names the way forward", p.said)
-            for text, p.answers, blobs in (LARGE + "3", {}, {"/m"}), (LARGE + "2", older, {"/m"}), ("small", {}, set()):
+            for text, blobs in (LARGE + "3", {"/m"}), (LARGE, {"/m"}), ("small", set()):
                 p.put(path, text)
                 p.release(web=[mount])
                 check(having("blob", p.apps["web"]) == blobs and "borrows" not in p.apps["web"], "the service is free, and stays so", p.apps)

@@ -255,7 +255,7 @@ def an_orphan_keeps_its_volume_and_frees_its_port():
         serves("after", "after")
         compose("up --wait --remove-orphans", "before")
         serves("before", "before", "before")
-        check("Kept defaults" not in compose("diff", "before"), "a service that returns gets no old defaults")
+        check("loses a default" not in compose("diff", "before"), "a service that returns gets no old defaults")
 
 
 def a_removed_service_does_not_start_empty():

@@ -43,44 +43,28 @@ def keys_are_secrets_and_small_mounts_tie_no_host():
         p.refuses("allow more there with {size: 5g}", a=["./one:/one:ro"])
 
 
-def a_stored_service_keeps_what_it_may_rely_on():
-    with project() as p:
-        put(p.folder, {"c/a": "1", "closed": "1", "open": "1", "text": "1"})
-        (p.folder / "closed").chmod(0o600)
-        file = dict(a=["./closed:/closed:ro", "./open:/open:ro", "./text:/text"], b=["./c:/c:ro"])
-        p.release(a=wish(file["a"], dict.fromkeys(("/closed", "/open", "/text"), "copies")), b=wish(file["b"], {"/c": "copies"}))
-        before = dict(p.apps)
-        check(before["b"]["files"] == [{"path": "/c/a", "text": "1"}], "plain copies are those of version 0.3.0", before)
-        p.run("diff", **file)
-        check(p.sent["a"] == before["a"] and "/closed stays a plain copy" in p.said, "nothing locks the service out, or ties it", p.said, p.sent)
-        check("/c becomes a read-only directory" in p.printed and files(p.sent["b"])["/c"]["folder"], "diff names the correction", p.printed)
-        p.release(a=wish(file["a"], {"/closed": "files"}))
-        check([f.get("mode") for f in p.apps["a"]["files"]] == ["0600", "0644", None], "the rest comes on request, or with a restart", p.apps)
+def a_writable_text_gets_a_volume_if_it_can():
     with project() as p:
         p.put("text")
-        p.answers["/muster/people/me"] = {"role": "operator", "apps": "/blog,/shop"}
-        p.answers["/muster/nodes"] = {"nodes": [{"hostname": "old", "version": "0.3.0"}]}
-        check(p.run("diff", a=["./text:/text"]) == 7 and not p.homes() and "cannot change" in p.said, "beside an older agent, a deployer gets a copy", p.said)
-        p.answers.clear()
         p.put(".env", "hidden")
         p.run("diff", a={"volumes": ["./text:/text:rwz", "./.env:/.env"], "deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}})
-        check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "not a volume option" not in p.said, "so do replicas on several hosts", p.sent, p.said)
+        check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "not a volume option" not in p.said, "replicas on several hosts get a copy", p.sent, p.said)
         p.release(a=["./text:/text"])
         check(p.place("a", "/text") and "upgradeStrategy" not in p.apps["a"], "a writable text leaves releases without a gap", p.apps)
         check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
 
 
 def a_correction_runs_no_one_off_service():
-    def send(mounts):
-        p.run("diff", job=wish(["./sql:/sql:ro"], mounts), web={"volumes": ["./sql:/sql:ro"], "depends_on": {"job": {"condition": "service_completed_successfully"}}})
+    def send():
+        p.run("diff", job=["./key:/key:ro"], web={"depends_on": {"job": {"condition": "service_completed_successfully"}}})
         return p.jobs[0].get("job", p.jobs[0])
     with project() as p:
-        put(p.folder, {"sql/a": "1", "sql/local": "1"})
-        ignore(p.folder, "local")
-        p.answers["/muster/jobs/shop.job"] = {"definition": send({"/sql": "copies"})}
-        for member, paths in ("run.mem", ["/sql/a"]), ("run.args", ["/sql", "/sql/a", "/sql/local"]):
+        put(p.folder, {"key": KEY})
+        p.answers["/muster/secrets"] = {"key": ""}
+        p.answers = {"/muster/jobs/shop.job": {"definition": send()}}
+        for member, is_secret in ("run.mem", False), ("run.args", True):
             p.answers["/muster/jobs"] = {"jobs": [{"id": "shop.job", "action": "update", "changes": [{"member": member}]}]}
-            check(list(files(send({})["run"])) == paths, f"the job's files after a change of {member}", p.jobs, p.said)
+            check(("secret" in files(send()["run"])["/key"]) == is_secret, f"the job's key after a change of {member}", p.jobs, p.said)
 
 
 def only_stated_replicas_of_a_new_service_share():
@@ -247,7 +231,7 @@ def no_entry_of_files_leads_to_the_host():
 
 if __name__ == "__main__":
     os.umask(0o022)
-    cluster.main(keys_are_secrets_and_small_mounts_tie_no_host, a_stored_service_keeps_what_it_may_rely_on, only_stated_replicas_of_a_new_service_share,
+    cluster.main(keys_are_secrets_and_small_mounts_tie_no_host, a_writable_text_gets_a_volume_if_it_can, only_stated_replicas_of_a_new_service_share,
                  *cluster.if_docker(ignored_files_of_a_writable_mount_travel_only_on_request), *cluster.if_docker(the_record_follows_its_volume),
                  *cluster.if_docker(no_scaling_starts_a_second_writer), *cluster.if_docker(an_old_instance_keeps_its_single_file),
                  *cluster.if_docker(an_administrator_locks_no_pipeline_out),

@@ -36,9 +36,8 @@ def a_deployer_needs_the_right_to_a_network():
     narrow, wide = token_for("narrow", role="deployer", apps="/blog"), token_for("wide", role="deployer", apps="/blog,/networks/the-edge")
     external, named = {"default": {"external": True, "name": "the_edge"}}, {"default": {"name": "the_edge"}}
     check("/networks/the-edge" in muster("apply", "blog", {}, external, narrow, status=1), "the refusal names the right")
-    for networks in named, external:
-        check("/networks/the-edge" in muster("apply", "blog", {}, networks, narrow) and "sharedNetworks" not in stored("blog"), "the project stays alone")
-    check("Correction of /blog/web: The network 'the_edge' joins" in muster("apply", "blog", {}, external, wide), "the change is named")
+    check("/networks/the-edge" in muster("apply", "blog", {}, named, narrow) and "sharedNetworks" not in stored("blog"), "the project stays alone")
+    muster("apply", "blog", {}, external, wide)
     muster("apply", "blog", {"command": "true"}, external, narrow)
     check(stored("blog")["sharedNetworks"] == ["/networks/the_edge"], "it keeps the network that it has")
     muster("apply", "blog", {"x-muster": {"sharedNetworks": None}}, external)
@@ -75,8 +74,9 @@ def a_port_that_was_published_keeps_its_proxy():
     service = {"ports": ["8001:80"]}
     check("client's address" not in muster("apply", "older", {**service, "x-muster": {"directPeers": False, "directClients": False}}), "a choice gets no warning")
     C.accepted("PUT", "/v2/apps/older/web?force=true", {"keptDefaults": None, "rerun": None})  # as version 0.3.0 has stored it
-    check("connect without a proxy" in muster("diff", "older", service), "diff names the correction")
-    check("directClients: true" in muster("apply", "older", service), "apply says how to get the client's address")
+    for verb, status in ("diff", 7), ("apply", 1):
+        check("directClients: false" in muster(verb, "older", service, status=status), f"{verb} names the line")
+    muster("apply", "older", {**service, "x-muster": {"directClients": False}})
     check(stored("older")["directPeers"] and "directClients" not in stored("older"), "only the peers are direct")
 
 

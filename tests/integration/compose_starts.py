@@ -51,7 +51,7 @@ def diff(p):
     return p.command(p.muster, "diff", "-f", "compose.yaml", "--name", p.name)
 
 
-def a_stored_service_keeps_its_rules(c, p):
+def a_stored_service_gets_the_current_rules(c, p):
     def rules():
         db, web = (c.get(f"/v2/apps/stored/{name}?embed=app.muster")["app"] for name in ("db", "web"))
         return db.get("whenUnhealthy"), "dependsOn" in web, "rerun" in web
@@ -62,13 +62,9 @@ def a_stored_service_keeps_its_rules(c, p):
     for name in "db", "web":
         c.accepted("PUT", f"/v2/apps/stored/{name}", {"whenUnhealthy": None, "dependsOn": None, "rerun": None, "keptDefaults": None})
     c.wait_quiet()
-    check(diff(p) == 0 and "Correction of /stored/db" in p.said, "diff names the correction", p.said)
+    check(diff(p) == 7, "diff shows the change", p.said)
     p.up()
-    check(rules() == ("replace", False, False), "a project without these members keeps its behaviour", rules())
-    p.write("compose.yaml", STORED.replace("healthcheck", "x-muster: {whenUnhealthy: keep}, healthcheck").replace("[db]", "[db], x-muster: {dependsOn: [], rerun: true}"))
-    p.up()
-    p.write("compose.yaml", STORED)
-    check(rules() == ("keep", True, True) and diff(p) == 0, "x-muster changes that for good", rules(), p.said)
+    check(rules() == ("keep", True, True) and diff(p) == 0, "a project without these members gets them", rules(), p.said)
 
 
 def a_job_without_rerun_runs_for_new_files(p):
@@ -95,7 +91,7 @@ def only_its_own_failure_ends_a_service(c, p):
 
 def projects_start_and_end():
     with one_host() as c, Project("stored", c) as stored, Project("ends", c) as ends:
-        a_stored_service_keeps_its_rules(c, stored)
+        a_stored_service_gets_the_current_rules(c, stored)
         a_job_without_rerun_runs_for_new_files(ends)
         only_its_own_failure_ends_a_service(c, ends)
 

@@ -112,11 +112,9 @@ class Project:
 
 
 @contextlib.contextmanager
-def project(version=None):
-    """Only for a master with a `version` before 0.6.0 does the CLI judge data itself."""
+def project():
     with tempfile.TemporaryDirectory() as scratch, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Master) as server:
         p = server.project = Project(pathlib.Path(scratch, "shop"), server.server_port)
-        p.answers["/muster/status"] = {"masters": [{"hostname": "one", "version": version}] if version else []}
         p.put("../bin/docker", '#!/bin/sh\n[ "$1" = volume ] && echo shop_w\n')
         (p.folder / "../bin/docker").chmod(0o755)
         for program in "git", "timeout":
@@ -133,7 +131,7 @@ def wish(volumes, mounts, **more):
 
 
 def volumes_without_a_name_are_persistent():
-    with project("0.5.0") as p:
+    with project() as p:
         said = p.release(a=["/x", "/y/"], db={"image": "db"}, many={"image": "db", "scale": 2}, ram={"image": "db", "tmpfs": ["/var/db:size=1m"]},
                          free=wish([], {"/var/db": "temporary"}, image="db"), each={"image": "db", "deploy": {"mode": "global"}}, bare=["v:/v:nocopy"])
         check(p.homes() == {"a", "db", "many", "bare"} and "Each instance then stays" in said, "the services with volumes", p.homes(), said)
@@ -142,11 +140,10 @@ def volumes_without_a_name_are_persistent():
         before = p.place("a", "/y")
         p.release(a=["/new", "/y", "/x"])
         check(p.place("a", "/y") == before, "another order finds the same data")
-        check(f"no longer gets the volume {before[1]}" in p.release(a=["w:/y"]), "a volume that gets a name says where its data is")
 
 
 def shared_volumes_stay_where_they_are():
-    with project("0.5.0") as p:
+    with project() as p:
         p.release(a=["v:/v"], b={"volumes": ["w:/w"], "deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}, c=["w:/w:ro"])
         check([p.place("a", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "only a shared volume gets a holder")
         check(p.apps["volumes"]["constraints"] == [["disk", "LIKE", "ssd"]], "the holder has the constraints")
@@ -160,7 +157,6 @@ def shared_volumes_stay_where_they_are():
         check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "a dropped volume comes back")
         p.release(a={"profiles": ["off"]}, b=["v:/v"])
         check("a" not in p.sent, "a service whose profile is off stays as it is")
-        p.refuses("'v' moves from /shop/b", "apply", a=[], new=["v:/v"])
         p.release(a=[], c=["v:/v"])
         check("/shop/a is no longer in the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
         check(p.apps["a"]["instances"] == 0 and p.apps["renamed"]["dependencies"] == ["/shop/a"], "the old one stops first")
@@ -168,18 +164,6 @@ def shared_volumes_stay_where_they_are():
         p.hosts["b"] = "two"
         p.release(a=["v:/v"], b=["w:/w"])
         p.refuses("muster volume copy", a=["v:/v", "w:/w"], b=["w:/w"])
-
-
-def a_mount_moves_only_from_a_stopped_service():
-    for mount in "v:/v", "./data:/v", "/srv/data:/v":
-        with project("0.5.0") as p:
-            p.release(a=[mount], b=[])
-            for file in dict(a=[], b=[mount]), dict(a=[], new=[mount]), dict(b=[mount]):
-                p.refuses("Stop the old user first: muster app scale shop/a 0", "apply", **file)
-            check(p.run("diff", a=[mount], b=[mount]) == 7 and "moves" not in p.said, "a second user is no move", p.said)
-            p.apps["a"]["instances"] = 0
-            check("moves" not in p.release(a=[], b=[mount]), "a stopped service hands its mount over")
-            p.refuses("muster app scale shop/b 0", "apply", a=[mount], b=[])
 
 
 def volumes_from_and_jobs_share():
@@ -201,11 +185,10 @@ def absolute_paths_keep_their_host():
         p.release(a=on("one"), b=on("two", **wish(["/srv/data:/data"], {"/data": "anywhere"})))
         check(p.homes() == {"a"} and "borrows" not in p.apps["b"], "with the advice, each host has its own directory", p.apps)
         p.release(a=on("one"), b=on("one"))
-    with project("0.5.0") as p:
+    with project() as p:
         p.release(a=["/srv/a:/a"], b=["/srv/b:/b"], c=["/srv/b/in:/b:ro"], reads=["/srv/r:/r:ro", "/run/docker.sock:/s", "/etc/localtime:/t"],
                   free=wish(["/nfs:/n"], {"/n": "anywhere"}), each={"volumes": ["/srv/e:/e"], "deploy": {"mode": "global"}})
         check(p.homes() == {"a", "volumes"} and {name for name, app in p.apps.items() if "borrows" in app} == {"b", "c"}, "the services that stay", p.apps)
-        p.refuses("'/srv/a' moves from /shop/a", "apply", renamed=["/srv/a:/a"])
     with project() as p:
         p.hosts["b"] = "two"
         p.release("diff --network=bridge", a=["/srv:/a", "v:/v"], b=["/srv:/b"])
@@ -284,20 +267,19 @@ def a_directory_of_data_gets_only_tracked_files():
 
 
 def apply_stops_before_a_loss():
-    with project("0.5.0") as p:
+    with project() as p:
         p.release("diff --network=bridge", a=["/x"], db={"image": "db-slow"}, safe={"image": "db", "volumes": ["v:/var/db"]})
+        p.apps = {name: without_description(app) for name, app in p.apps.items()}  # The leader guards the services that have one.
         for line in "apply", "apply --network=private":
             p.refuses("data of /shop/a in /x", line, a={"volumes": ["/x"], "image": "new"})
             p.refuses("label=MESOS_TASK_ID=db.1", line, db={"image": "db2"})
         check(p.run("apply --force", db={"image": "db2"}) == 0 and "destroys" in p.said, "--force goes on", p.said)
         check(p.run("apply", db=wish([], {"/var/db": "temporary"}, image="db2"), safe={"image": "db2", "volumes": ["v:/var/db"]}) == 0, "nothing is lost", p.said)
-    with project("0.5.0") as p:
+    with project() as p:
         check(p.run("apply", a=["v:/v", "w:/w"]) == 0 and "shop_w" in p.said and "shop_v" not in p.said, "Docker's volume of this project is named", p.said)
         p.refuses("No host can tell", "apply", a={"image": "closed"})
         login = {"container": {"docker": {"pullConfig": {"secret": "login"}}}}
         check(p.run("apply", a={"image": "closed", "x-muster": login}) == 0 and "first pull it on one host" in p.said, "a login of its own gets the way out", p.said)
-        p.release(a=["v:/v"], b=["v:/v"])
-        p.refuses("would lose their data", "apply --network=bridge", a=["v:/v"])
     with project() as p:
         p.release("diff --network=bridge", a={"network_mode": "host", "volumes": ["/x"]})
         check(p.run("diff", a={"network_mode": "host", "volumes": ["/x"]}) == 0, "a project without addresses keeps its form", p.said)
@@ -338,5 +320,5 @@ def a_backup_goes_to_the_app_that_has_the_volume():
 
 if __name__ == "__main__":
     cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
-                 a_mount_moves_only_from_a_stopped_service, folders_keep_their_kind, a_directory_of_data_gets_only_tracked_files,
+                 folders_keep_their_kind, a_directory_of_data_gets_only_tracked_files,
                  apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)

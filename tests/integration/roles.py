@@ -244,9 +244,12 @@ def a_deployer_applies_a_compose_project():
 
 
 def a_correction_does_not_lock_a_deployer_out():
+    key = "-----BEGIN PRIVATE KEY-----\n" + "A" * 64 + "\n-----END PRIVATE KEY-----\n"
+
     def apply(who, status=0, release="1", **more):
-        service = {"image": "busybox", "scale": 0, "expose": [80]}
-        (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": {**service, "command": release}, "routed": {**service, "labels": ["traefik.enable=true"], **more}}}))
+        service = {"image": "busybox", "scale": 0, "configs": ["key"]}
+        (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": {**service, "command": release}, "routed": {**service, "labels": ["traefik.enable=true"], **more}},
+                                                    "configs": {"key": {"content": key}}}))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
         done = subprocess.run([cluster.MUSTER, "apply", "-f", C.dir / "old.yaml", "--name=shop/old", "--network=private", "--force", "--detach"],
                               env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
@@ -254,14 +257,12 @@ def a_correction_does_not_lock_a_deployer_out():
         return done.stdout
 
     apply("admin")
-    for name in "own", "routed":  # as version 0.3.0 has stored them
-        container = C.app(f"shop/old/{name}")["container"]
-        container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] != "expose" and "com.docker" not in p["value"]]
-        C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"container": container, "directPeers": False, "keptDefaults": None})
+    for name in "own", "routed":  # as masters without a key for secrets have stored them
+        C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"files": [{"path": "/key", "owner": "0:0", "mode": "0444", "text": key}]})
     said = apply("deployer")
     check("Correction of /shop/old/own:" in said and "/shop/old/routed, so it is tried without" in said, "only the deployer's service is corrected", said)
     check("Only an administrator" in apply("deployer", 1, command="other"), "a change is still refused")
-    check("Correction of /shop/old/routed: Traefik" in apply("admin"), "an administrator makes the correction")
+    check("Correction of /shop/old/routed: /key becomes a stored secret" in apply("admin"), "an administrator makes the correction")
     apply("admin", cpu_shares=512)
     apply("deployer", release="2", cpu_shares=512)
     check({"key": "cpu-shares", "value": "1024"} in C.app("shop/old/own")["container"]["docker"]["parameters"], "a neighbour of 'cpu_shares' gets Docker's weight")

@@ -2,11 +2,12 @@
 import http.server
 import json
 import os
+import re
 import subprocess
 import threading
 
 MUSTER = os.path.abspath(os.environ["MUSTER_TEST_BINARY"])
-TASK_FIELDS = "container", "args", "env", "files", "labels", "cpus", "mem", "healthChecks"
+TASK_FIELDS = "container", "args", "env", "files", "labels", "cpus", "mem", "healthChecks", "dockerStop"
 
 
 def task_of(definition):
@@ -33,11 +34,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def respond(self):
         path, body = self.path.split("?")[0], self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.command != "GET" and "dryRun=true" not in self.path:
+            self.server.changes.append(path)
         if path.endswith("/files"):  # Each volume is empty.
             data = b"".join(b"? 0 0 0 0 0 0 0 - *\0%s\0\0" % name for name in body.split(b"\0")[1::3])
         else:
             data = json.dumps(self.server.response(path, body)).encode()
-        # Released CLIs send apps and jobs separately. Without this route, the current one does too.
+        # Without this route, the CLI sends apps and jobs separately.
         self.send_response(405 if path == "/muster/releases" else 200)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
@@ -51,15 +54,19 @@ class Leader(http.server.HTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
-    def translate(self, folder, stored, *flags, client=MUSTER, masters="0.5.0", agents="0.5.0", restarts=False):
+    def translate(self, folder, stored, *flags, client=MUSTER, verb="diff", restarts=False):
         """`stored` and the result map ids to definitions. The result is None if the CLI refuses the project. `restarts`: each service restarts anyway."""
-        self.stored, self.sent, self.masters, self.agents, self.restarts = stored, {}, masters, agents, restarts
-        done = subprocess.run([client, "diff", "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
+        self.stored, self.sent, self.changes, self.restarts = stored, {}, [], restarts
+        done = subprocess.run([client, verb, "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
                               env={"OUT": "/out", "IMAGE": "app", "FROM_PROCESS": "text", "HOME": "/nonexistent", "DOCKER_HOST": f"unix://{folder}/no.sock"},
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=60, check=False)
         self.output = done.stdout
         assert done.returncode in (0, 1, 7), done
         return self.sent if done.returncode != 1 else None
+
+    def advised_lines(self):
+        """What the guard for kept defaults has named in the last output."""
+        return sorted(f"{name}: {line}" for name, line in re.findall(r"'(\S+)' loses a default .* give the service '(.*)'\.$", self.output, re.M))
 
     def dry_run(self, kind, definitions):
         rows = []
@@ -78,7 +85,7 @@ class Leader(http.server.HTTPServer):
         if path == "/muster/jobs":
             return self.dry_run("jobs", [entry["job"] for entry in json.loads(body)["jobs"]])
         # Like the real leader, show no field that is false.
-        apps = [{**{key: value for key, value in app.items() if value is not False}, "tasks": [{"id": "task", "host": "one"}] * app.get("instances", 1)}
+        apps = [{**{key: value for key, value in app.items() if value is not False}, "tasks": app.get("tasks", [{"id": "task", "host": "one"}] * app.get("instances", 1))}
                 for app in self.stored.values() if "run" not in app]
         volumes = [{"app": app["id"], "path": volume["containerPath"], "state": "used", "host": "one"}
                    for app in apps for volume in app["container"].get("volumes", []) if "persistent" in volume]
@@ -88,7 +95,7 @@ class Leader(http.server.HTTPServer):
             "/muster/network": {"is_ready": True},
             "/muster/network/shared": {"id": "/networks/edge"},
             "/muster/secrets": {"key": "key"},
-            "/muster/status": {"masters": [{"hostname": "one", "version": self.masters}]},
-            "/muster/nodes": {"nodes": [{"hostname": "one", "version": self.agents}]},
+            "/muster/status": {"masters": [{"hostname": "one", "version": "0.6.0"}]},
+            "/muster/nodes": {"nodes": [{"hostname": "one", "version": "0.6.0"}]},
             **{f"/muster/jobs/{name}": {"definition": job} for name, job in self.stored.items()},
         }.get(path, {})

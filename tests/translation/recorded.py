@@ -1,4 +1,4 @@
-"""The translation of unchanged files stays as it is recorded, whichever version has stored the services. README.md says how to record."""
+"""An unchanged file gives the definitions of the previous release, and older services change as recorded. README.md says how to record."""
 import json
 import os
 import pathlib
@@ -6,24 +6,19 @@ import shutil
 import sys
 import tempfile
 
-from leader import Leader, differences, task_of, without_lists
+from leader import Leader, differences, without_lists
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROJECTS = [HERE / "everything", *(HERE / "../differential" / name for name in "connections checks hooks process reserved-words sequences sharing".split()),
             *(HERE / "../compose" / name for name in "migration proxy".split())]
-# name: (what is stored, the CLI's flags, the cluster)
+# name: (what is stored, the CLI's flags, what the result is compared with)
 SITUATIONS = {
-    "new": (None, [], {}),
-    "new, beside hosts of 0.3.0": (None, [], {"masters": "0.3.0", "agents": "0.3.0"}),
-    "new, beside an agent of 0.3.0": (None, [], {"agents": "0.3.0"}),
-    "bridge": ("bridge", [], {}),
-    "bridge, moving": ("bridge", ["--network=private"], {}),
-    "0.3.0": ("0.3.0", [], {}),
-    "0.3.0, restarting": ("0.3.0", [], {"restarts": True}),
-    "0.3.0, on its own hosts": ("0.3.0", [], {"masters": "0.3.0", "agents": "0.3.0"}),
-    "0.4.0": ("0.4.0", [], {}),
-    "0.4.0, on its own hosts": ("0.4.0", [], {"masters": "0.4.0", "agents": "0.4.0"}),
-    "0.4.0, beside an agent of 0.3.0": ("0.4.0", [], {"agents": "0.3.0"}),
+    "bridge": ("bridge", [], "0.6.0, bridge"),
+    "0.6.0, bridge": ("0.6.0, bridge", [], "0.6.0, bridge"),
+    "bridge, moving": ("bridge", ["--network=private"], "0.6.0"),
+    "0.3.0": ("0.3.0", [], "0.6.0"),
+    "0.3.0, then 0.6.0": ("0.3.0, then 0.6.0", [], "0.6.0"),
+    "0.4.0": ("0.4.0", [], "0.6.0"),
 }
 # Copies have the owner of the checkout. The records have this one in its place.
 RECORDED_OWNER = 4242
@@ -52,49 +47,42 @@ def write_record(project, record):
     (HERE / f"recorded/{project.name}.json").write_text(lines(record, 3).replace(f'"{OWNER}"', f'"{RECORDED_OWNER}:{RECORDED_OWNER}"') + "\n")
 
 
-def store(leader, folder, client_0_3, client_0_4):
-    return {"bridge": leader.translate(folder, {}, "--network=bridge", client=client_0_3),
-            "0.3.0": leader.translate(folder, {}, client=client_0_3),
-            "0.4.0": leader.translate(folder, {}, client=client_0_4)}
+def store(leader, folder, stored, client):
+    return {**stored, "0.6.0": leader.translate(folder, {}, client=client),
+            "0.6.0, bridge": leader.translate(folder, {}, "--network=bridge", client=client),
+            "0.3.0, then 0.6.0": stored["0.3.0"] and leader.translate(folder, stored["0.3.0"], client=client)}
+
+
+def the_previous_release_is_unchanged(leader, folder, released):
+    for before in {}, released:
+        sent = leader.translate(folder, before)
+        assert sent == released and not leader.advised_lines(), (folder.name, differences(released, sent), leader.output)
 
 
 def changes(leader, folder, stored):
-    """For each situation, how the translation differs from what is stored. A new project is compared with that of 0.4.0."""
+    """For each situation, the lines that the guard names, and how the translation differs from a new project of 0.6.0."""
     found = {}
-    for name, (version, flags, cluster) in SITUATIONS.items():
-        if version and stored[version] is None:  # That version refuses the file.
+    for name, (version, flags, base) in SITUATIONS.items():
+        if stored[version] is None:  # That version refuses the file.
             continue
-        sent = leader.translate(folder, stored.get(version, {}), *flags, **cluster)
-        found[name] = sent and differences(stored[version or "0.4.0"], without_lists(sent))
-        if sent:
-            again = leader.translate(folder, sent, **cluster)
-            assert again == sent, (folder.name, name, "a second deploy changes something", differences(sent, again))
+        sent = leader.translate(folder, stored[version], *flags)
+        assert sent, (folder.name, name, leader.output)
+        found[name] = {"guard": leader.advised_lines(), **differences(without_lists(stored[base]), without_lists(sent))}
+        again = leader.translate(folder, sent)
+        assert again == sent and not leader.advised_lines(), (folder.name, name, "a second deploy changes something", differences(sent, again), leader.output)
     return found
 
 
-def check_descriptions(leader, folder, stored):
-    """Masters of 0.6.0 get the same definitions as those of 0.5.0, and a description of each."""
-    for version, before in stored.items():
-        plain = before and leader.translate(folder, before)
-        if not plain:
-            continue
-        sent = leader.translate(folder, plain, masters="0.6.0")
-        assert leader.translate(folder, sent, masters="0.6.0") == sent, (folder.name, version, "a second deploy changes something")
-        for definition in sent.values():
-            description = task_of(definition).pop("compose")
-            assert ("service" in description) != ("MUSTER_COMPOSE_HOLDER" in definition["labels"]), (definition["id"], description)
-        assert sent == plain, (folder.name, version, differences(plain, sent))
-
-
-def main(records=None, *old_clients):
+def main(records=None, released_client=None):
     leader = Leader()
     for project in PROJECTS[:2] if os.environ.get("TEST_SHORT") else PROJECTS:
         with tempfile.TemporaryDirectory() as scratch:
             folder = checkout(project, scratch)
-            record = {"stored": store(leader, folder, *old_clients)} if old_clients else read_record(project)
-            assert record["stored"]["0.4.0"], leader.output
+            record = read_record(project)
+            if released_client:
+                record["stored"] = store(leader, folder, record["stored"], released_client)
+            the_previous_release_is_unchanged(leader, folder, record["stored"]["0.6.0"])
             found = changes(leader, folder, record["stored"])
-            check_descriptions(leader, folder, record["stored"])
         if records == "--record":
             write_record(project, {**record, "changes": found})
         else:

@@ -1,13 +1,12 @@
-"""Deploying file A and then file B gives the settings of B, apart from the kept defaults. Usage: reverts.py [SEED]"""
+"""Deploying file A and then file B gives the settings of B. Usage: reverts.py [SEED]"""
 import json
 import os
 import random
-import re
 import sys
 import tempfile
 
-from leader import Leader, differences, task_of, without_lists
-from recorded import HERE, checkout, read_record
+from leader import Leader, differences, without_lists
+from recorded import HERE, checkout
 
 # Writable volumes and `cpu_shares` are absent, because data placement and the CPU weight carry over.
 COMMON = {
@@ -65,8 +64,8 @@ def random_file(rng):
     return {"services": services, "networks": {"edge": rng.choice([{}, {"name": "edge"}])}, "configs": {"text": {"content": "text"}}}
 
 
-def deploy(leader, folder, stored, *flags, **cluster):
-    sent = leader.translate(folder, stored, *flags, **cluster)
+def deploy(leader, folder, stored):
+    sent = leader.translate(folder, stored)
     assert sent, leader.output
     return sent
 
@@ -75,47 +74,24 @@ def expect_same(found, wanted, promise):
     assert found == wanted, (promise, differences(wanted, found), "in place of", differences(found, wanted))
 
 
-def only_the_list_carries_over(leader, folder, older):
-    """`older` has definitions without lists. Returns the file's translation for a new project."""
-    fresh, kept = deploy(leader, folder, {}), deploy(leader, folder, older)
-    for name, definition in kept.items():
-        entries = task_of(definition).get("keptDefaults", [])
-        assert entries or definition == fresh[name], ("a service differs without a listed reason", name, differences(fresh[name], definition))
-        assert all(re.search(rf"^  {re.escape(entry)} \(.*{name}\b.*\): \S", leader.output, re.M) for entry in entries), ("diff shows", entries, leader.output)
-    expect_same(deploy(leader, folder, kept), kept, "a second deploy changes nothing")
-    expect_same(deploy(leader, folder, kept, "--drop-kept-defaults"), fresh, "the flag gives a new project's settings")
-    return fresh
-
-
 def a_then_b_equals_b(leader, folder, seed):
     print("seed", seed, flush=True)
     rng = random.Random(seed)
     (folder / "compose.yaml").write_text(json.dumps(random_file(rng)))
     after_a = deploy(leader, folder, {})
     (folder / "compose.yaml").write_text(json.dumps(random_file(rng)))
-    only_b = only_the_list_carries_over(leader, folder, without_lists(after_a))
+    only_b = deploy(leader, folder, {})
+    expect_same(deploy(leader, folder, without_lists(after_a)), only_b, "a service without a list keeps nothing")
     expect_same(deploy(leader, folder, after_a), only_b, "A and then B equals B")
-
-
-def the_reference_lists_each_default():
-    table = set(re.findall(r'\] =\s*\{\s*"([a-z-]+)"', (HERE / "../../cli/translate/defaults/table.c").read_text()))
-    section = (HERE / "../../docs/reference/versions.md").read_text().split("## Kept defaults")[1].split("\n#")[0]
-    assert table and table == set(re.findall(r"^\| `([a-z-]+)", section, re.M)), table
+    assert not leader.advised_lines(), ("the guard stops no edit of a current service", leader.output)
 
 
 def main(*seeds):
     leader = Leader()
     with tempfile.TemporaryDirectory() as scratch:
         folder = checkout(HERE / "everything", scratch)
-        stored = read_record(folder)["stored"]
-        stored["0.3.0"]["/shop/db"]["container"]["volumes"][0]["persistent"]["size"] = 16  # A volume keeps its size, so give it today's.
-        only_the_list_carries_over(leader, folder, stored["0.3.0"])
-        assert "keptDefaults" not in json.dumps(deploy(leader, folder, stored["0.3.0"], masters="0.4.0")), "an older leader gets no list"
-        assert "keptDefaults" not in json.dumps(deploy(leader, folder, stored["bridge"])), "the bridge form gets no list"
-        assert leader.translate(folder, stored["bridge"], "--drop-kept-defaults") is None and "--network=private" in leader.output, leader.output
         for seed in seeds or range(6 if os.environ.get("TEST_SHORT") else 100):
             a_then_b_equals_b(leader, folder, int(seed))
-    the_reference_lists_each_default()
 
 
 if __name__ == "__main__":

@@ -12,32 +12,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
-#include "cli/images/pulls.h"
 #include "cli/session.h"
-
-/* A leader before 0.5.0 knows no `digests`. It resolves the tags of the services that
- * change, but cannot give a pulled image to the others. */
-static int post_without_digests(struct cli_applying *a, const char *path, bool is_dry)
-{
-    json_auto_t *digests = json_incref(json_object_get(a->request, "digests"));
-    (void)json_object_del(a->request, "digests");
-    int status = cli_applying_post(a, path, a->request, is_dry);
-    const char *id;
-    const json_t *digest;
-    json_object_foreach (digests, id, digest) {
-        const json_t *change = cli_find(json_object_get(a->reply.json, "apps"), "id", id);
-        const json_t *app =
-            cli_find(json_object_get(a->sources.stack.group, "apps"), "id", id);
-        const json_t *docker =
-            json_object_get(json_object_get(app, "container"), "docker");
-        if (status == CLI_DONE && change != NULL &&
-            json_array_size(json_object_get(change, "replaces")) == 0) {
-            status = cli_pulls_check_current(a->s, id, cli_text(docker, "image"),
-                                             json_string_value(digest));
-        }
-    }
-    return status;
-}
 
 static json_t *job_request(const struct cli_applying *a)
 {
@@ -75,8 +50,8 @@ static int check_needed_jobs(const struct cli_applying *a)
     return status;
 }
 
-/* The dry run of the jobs. It follows that of the apps, whose answer tells whether the
- * master is new enough to be asked about files without jobs. */
+/* The dry run of the jobs. It follows that of the apps, whose answer names the jobs that
+ * they need. */
 static int try_jobs(struct cli_applying *a)
 {
     struct cli_session *s = a->s;
@@ -87,8 +62,7 @@ static int try_jobs(struct cli_applying *a)
         (void)json_array_extend(needed, json_object_get(app, "before")); /* optional */
     }
     bool has_jobs = a->sources.jobs.nodes.count + json_array_size(needed) > 0;
-    if (!has_jobs && !(cli_has(&s->args, CLI_PRUNE) &&
-                       json_is_true(json_object_get(a->diff, "knowsJobs")))) {
+    if (!has_jobs && !cli_has(&s->args, CLI_PRUNE)) {
         return CLI_DONE;
     }
     json_auto_t *request = job_request(a);
@@ -103,7 +77,7 @@ static int try_jobs(struct cli_applying *a)
     if (cli_lacks_route(&a->reply)) {
         cli_error(s, "%s does not know jobs, so nothing is changed.",
                   cli_client_shown_url(s->client));
-        cli_hint(s, "All masters need version 0.2.0 or later, and 'jobs' in --api.");
+        cli_hint(s, "All masters need 'jobs' in --api.");
         return CLI_FAILED;
     }
     if (!cli_reply_is_good(&a->reply)) {
@@ -157,7 +131,7 @@ static int put_secrets(struct cli_applying *a, bool is_dry)
         if (json_is_object(value)) {
             cli_error(a->s,
                       "Stored variables need a leader that takes the release in one "
-                      "request. All masters need version 0.5.0, without --no-projects.");
+                      "request. Remove --no-projects from the masters.");
             return CLI_FAILED;
         }
         status = is_dry ? CLI_DONE : cli_turn_confirm(&a->turn);
@@ -186,15 +160,10 @@ static int put_secrets(struct cli_applying *a, bool is_dry)
     return status;
 }
 
-/* The first request finds out whether the leader knows `digests`. */
 static int try_apps(struct cli_applying *a)
 {
     mu_auto_free char *path = cli_applying_target(a, "/muster/apply", true, a->token);
     int status = cli_applying_post(a, path, a->request, true);
-    if (status == CLI_DONE &&
-        cli_find(json_object_get(a->reply.json, "details"), "path", "/digests") != NULL) {
-        status = post_without_digests(a, path, true);
-    }
     return status != CLI_DONE || cli_reply_is_good(&a->reply) ? status
                                                               : cli_applying_explain(a);
 }

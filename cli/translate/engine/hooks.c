@@ -156,12 +156,12 @@ void cmp_hooks_write(struct cmp_apps *all, struct cmp_app *a)
         const char *key, *moment;
     } kinds[] = {{"post_start", "post-start"}, {"pre_stop", "pre-stop"}};
     if (cmp_first(cmp_get(a->service, "pre_start")) != NULL) {
-        cmp_settings_require(all, a, cmp_get(a->service, "pre_start"), NULL);
+        cmp_settings_require(all, cmp_get(a->service, "pre_start"));
     }
     for (size_t i = 0; i < MU_COUNT_OF(kinds); i++) {
         const struct cmp_node *hooks = cmp_get(a->service, kinds[i].key);
         if (cmp_first(hooks) != NULL) {
-            cmp_settings_require(all, a, hooks, "hook");
+            cmp_settings_require(all, hooks);
         }
         CMP_EACH(hook, hooks)
         {

@@ -6,8 +6,8 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/engine/traefik.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/networks.h"
 #include "cli/translate/values.h"
 #include "containers/compose_labels.h"
@@ -18,68 +18,55 @@
 
 enum { EXPOSED_RANGE_MAX = 1024 }; /* of one parameter */
 
-void cmp_settings_require(struct cmp_apps *all,
-                          const struct cmp_app *a,
-                          const struct cmp_node *at,
-                          const char *parameter)
+void cmp_settings_require(struct cmp_apps *all, const struct cmp_node *at)
 {
     if (!all->is_private) {
         cmp_error(all->r, at,
                   "Muster cannot do '%s%s%s' outside the private network. Add "
                   "--network=private.",
                   at->key, at->text[0] != '\0' ? ": " : "", at->text);
-    } else if (parameter != NULL && !cmp_is_withheld(all, a) &&
-               !cmp_carries_parameter(all, a, parameter, "") &&
-               !cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at, NULL)) {
-        cmp_error(all->r, at,
-                  "This '%s' needs version 0.4.0 on all hosts. Upgrade those that "
-                  "'muster status' and 'muster node list' show as older.",
-                  at->key);
     }
+}
+
+/* Whether the file runs a script with `sh -c`, which does not pass signals on. */
+static bool runs_below_shell(const struct cmp_app *a)
+{
+    static const char *const keys[] = {"entrypoint", "command"};
+    const char *before = "";
+    bool is_script = false;
+    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
+        CMP_EACH(word, cmp_get(a->service, keys[i]))
+        {
+            if (is_script) {
+                return strstr(word->text, "exec ") == NULL;
+            }
+            size_t len = strlen(before);
+            is_script = word->text[0] == '-' && strchr(word->text, 'c') != NULL &&
+                        len >= 2 && strcmp(before + len - 2, "sh") == 0;
+            before = word->text[0] == '-' ? before : word->text;
+        }
+    }
+    return false;
 }
 
 static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
-    if (cmp_member(own, "dockerStop") != NULL ||
-        (a->is_job &&
-         cmp_member(cmp_get(own, "labels"), PLUG_LABEL_DOCKER_STOP) != NULL) ||
-        CMP_KEEPS(all, a, CMP_OLD_MUSTER_STOP)) {
+    if (cmp_member(own, "dockerStop") != NULL) {
         return;
     }
-    if (a->is_job || CMP_KEEPS(all, a, CMP_OLD_STOP_LABEL)) {
+    if (!a->is_job) {
+        cmp_json_set(a->json, "dockerStop", json_true());
+        if ((a->must_stop_first || a->has_persistent_volume) && runs_below_shell(a)) {
+            cmp_kept_guard(all, a, CMP_KEPT_MUSTER_STOP, NULL);
+        }
+    } else if (cmp_member(cmp_get(own, "labels"), PLUG_LABEL_DOCKER_STOP) == NULL) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_DOCKER_STOP,
                      json_string("true"));
-    } else {
-        cmp_json_set(a->json, "dockerStop", json_true());
-    }
-    if (cmp_is_new(all, a) && cmp_is(a->service, "init", "true")) {
-        (void)cmp_cluster_takes(
-            all, CMP_MASTERS_AND_AGENTS, cmp_get(a->service, "init"),
-            "On an older host, a stop lets a shell go on with its next command.");
     }
 }
 
-static void write_open_stdin(struct cmp_apps *all, struct cmp_app *a)
-{
-    const struct cmp_node *at = cmp_get(a->service, "stdin_open");
-    if (!all->is_private) {
-        cmp_warn(all->r, at,
-                 "'stdin_open' has no effect. 'muster task exec' gives you a shell in "
-                 "the container.");
-        return;
-    }
-    /* A terminal keeps the input open in any case. */
-    if (!CMP_KEEPS(
-            all, a, CMP_OLD_CLOSED_STDIN, .is_minor = cmp_is(a->service, "tty", "true"),
-            .at = at, .instead = "'stdin_open' has no effect.",
-            .correction = "The standard input stays open, as 'stdin_open' asks.")) {
-        cmp_app_parameter(a, "open-stdin", "true");
-    }
-}
-
-/* A variable without a value removes the image's. An older service keeps the image's
- * value, because that may be the path of its data. */
+/* A variable without a value removes the image's. */
 static void write_unset_variables(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *own =
@@ -89,11 +76,8 @@ static void write_unset_variables(struct cmp_apps *all, struct cmp_app *a)
         if (variable->kind == CLI_NODE_SCALAR || cmp_member(own, variable->key) != NULL) {
             continue;
         }
-        if (!CMP_KEEPS(
-                all, a, CMP_OLD_IMAGE_VARIABLE, .subject = variable->key, .at = variable,
-                .instead = "A variable without a value keeps that of the image.")) {
-            cmp_app_parameter(a, "unset-env", variable->key);
-        }
+        cmp_kept_guard(all, a, CMP_KEPT_IMAGE_VARIABLE, variable->key);
+        cmp_app_parameter(a, "unset-env", variable->key);
     }
 }
 
@@ -139,13 +123,6 @@ static void add_engine_label(struct cmp_app *a, const char *key, const char *val
  * containers that also have its labels `config-hash` and `oneoff`, so never add those. */
 static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
 {
-    bool is_routed = cmp_traefik_needs_engine(a);
-    const char *correction =
-        "Traefik sees the ports, the service's name and its own 'deploy.labels'.";
-    if (CMP_KEEPS(all, a, CMP_OLD_NO_ENGINE_LABELS, .is_minor = !is_routed,
-                  .correction = is_routed ? correction : NULL)) {
-        return;
-    }
     add_engine_label(a, LABEL_PROJECT, all->project);
     add_engine_label(a, LABEL_SERVICE, a->service->key);
     CMP_EACH(label, cmp_get(a->service, "deploy.labels"))
@@ -185,10 +162,7 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
 {
     const char *name = cmp_text(a->service, "container_name", "");
     if (cmp_is(a->service, "stdin_open", "true")) {
-        write_open_stdin(all, a);
-    }
-    if (!all->is_private) {
-        return;
+        cmp_app_parameter(a, "open-stdin", "true");
     }
     write_docker_stop(all, a);
     write_unset_variables(all, a);
@@ -197,8 +171,7 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
     }
     write_for_watchers(all, a);
     /* A preview would take the name from its production project. */
-    if (name[0] != '\0' && !all->out->preview.is_on && may_take_name(all, a, name) &&
-        !CMP_KEEPS(all, a, CMP_OLD_NO_CONTAINER_NAME)) {
+    if (name[0] != '\0' && !all->out->preview.is_on && may_take_name(all, a, name)) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_CONTAINER_NAME,
                      json_string(name));
     }

@@ -5,11 +5,7 @@
 #include "cli/translate/apps.h"
 
 void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a);
-/* Refuse the key `at` unless the project's form and its cluster can do it. `parameter` is
- * the one that the key needs, or NULL if all versions can do it. */
-void cmp_settings_require(struct cmp_apps *all,
-                          const struct cmp_app *a,
-                          const struct cmp_node *at,
-                          const char *parameter);
+/* Refuse the key `at` in the bridge form. */
+void cmp_settings_require(struct cmp_apps *all, const struct cmp_node *at);
 
 #endif

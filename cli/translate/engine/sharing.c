@@ -196,7 +196,7 @@ write_join(struct cmp_apps *all, struct cmp_app *a, const struct shared_namespac
         return;
     }
     struct cmp_app *partner = cmp_begins(n->text, "service:") ? partner_of(all, a) : NULL;
-    cmp_settings_require(all, a, n, partner != NULL ? kind->join : NULL);
+    cmp_settings_require(all, n);
     /* Two instances would compete for ports or shared memory. */
     a->must_stop_first |= strcmp(kind->key, "pid") != 0;
     if (partner == NULL) {

@@ -41,17 +41,6 @@ static bool is_routed(const struct cmp_app *a)
            (enable == NULL || strcasecmp(enable, "false") != 0);
 }
 
-bool cmp_traefik_needs_engine(const struct cmp_app *a)
-{
-    bool needs = traefik_label(a->service, "traefik.*.server.port") == NULL ||
-                 traefik_label(a->service, "traefik.*.rule") == NULL;
-    CMP_EACH(label, cmp_get(a->service, "deploy.labels"))
-    {
-        needs |= cmp_traefik_owns(label);
-    }
-    return needs && is_routed(a);
-}
-
 /* ---- rules ---- */
 
 /* A rule becomes a list of alternatives, each with a "host", a "path" or both. The

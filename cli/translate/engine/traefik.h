@@ -6,8 +6,6 @@
 #include "cli/translate/apps.h"
 
 bool cmp_traefik_owns(const struct cmp_node *label);
-/* Does Traefik need more than the service's `labels` to route to it? */
-bool cmp_traefik_needs_engine(const struct cmp_app *a);
 /* Warn of what Traefik cannot do in this cluster. The app must have its ports. */
 void cmp_traefik_advise(struct cmp_apps *all, const struct cmp_app *a);
 

@@ -223,17 +223,13 @@ claim_replaced(const struct move_search *s, const json_t *app, const json_t *mou
         if (entry == NULL) {
             continue;
         }
-        if (cmp_description_is_stored(all->cluster) &&
-            has_whole_volume(app, mount, key)) {
+        if (has_whole_volume(app, mount, key)) {
             claim_volume(s, key, mount);
         } else {
             cmp_warn(all->r, entry,
-                     "%s cannot keep the data of %s, because %s. 'muster volume copy' "
-                     "can bring it over.",
-                     key, cli_text(mount, "source"),
-                     cmp_description_is_stored(all->cluster)
-                         ? "it would get only a part of that volume"
-                         : "a master is older than 0.6.0");
+                     "%s cannot keep the data of %s, because it would get only a part of "
+                     "that volume. 'muster volume copy' can bring it over.",
+                     key, cli_text(mount, "source"));
         }
     }
 }
@@ -294,10 +290,7 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
             }
         }
     }
-    /* Without a stored description, the next deploy would not find the volume again. */
-    bool may_move = cmp_description_is_stored(all->cluster);
-    const struct move_search s = {all, out,
-                                  may_move ? cmp_description_directory(all) : NULL};
+    const struct move_search s = {all, out, cmp_description_directory(all)};
     each_stored_path(&s, claim_unmoved);
     each_stored_path(&s, claim_moved);
     each_stored_path(&s, claim_by_key);

@@ -7,7 +7,7 @@
 #include "apps/applying/owners.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
-#include "cli/translate/defaults/defaults.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 

@@ -34,7 +34,7 @@ const json_t *cmp_import_get(struct cmp_run *r, const char *import_path)
     if (row != NULL && record == NULL && !r->tolerates_gaps) {
         cmp_error(r, NULL,
                   "The leader cannot tell which variables were imported from '%s'. It "
-                  "needs version 0.6.0 and the key of the secrets. See 'muster secret "
+                  "needs the key of the secrets. See 'muster secret "
                   "list'.",
                   import_path);
     }

@@ -46,7 +46,7 @@ struct cmp_request {
     struct cmp_wishes wishes;
     MU_VEC(const char *) moved_ports; /* "8080=8081" */
     const char *name;                 /* NULL: as Compose chooses it */
-    /* The keys are the ids of services that restart anyway (defaults/), or NULL. */
+    /* The keys are the ids of services that restart anyway (postponed.h), or NULL. */
     const json_t *restarting;
     /* The keys are the files labels whose volumes lack the files that they name, as after
      * a restore. The deploy writes those files, so their services restart. May be NULL.
@@ -58,7 +58,6 @@ struct cmp_request {
     bool keeps_mount_data; /* --keep-mount-data */
     bool prunes;           /* --remove-orphans */
     bool is_brief;         /* see cmp_detail() */
-    bool drops_defaults;   /* --drop-kept-defaults */
     /* Decide whether the group is a preview. The function may be NULL. */
     void (*choose_preview)(void *arg, const char *group, struct cmp_preview *out);
     /* Fill the zeroed `out`. The function may be NULL. */

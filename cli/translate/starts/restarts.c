@@ -7,9 +7,10 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/fields.h"
-#include "cli/translate/defaults/defaults.h"
 #include "cli/translate/engine/hooks.h"
 #include "cli/translate/extension/schedule.h"
+#include "cli/translate/kept_defaults.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/values.h"
 
 enum restart_kind { RESTART_UNWRITTEN, RESTART_NO, RESTART_ON_FAILURE, RESTART_ALWAYS };
@@ -18,7 +19,6 @@ struct restart_rule {
     enum restart_kind kind;
     const struct cmp_node *at;
     uint64_t retries; /* 0: no limit */
-    const struct cmp_node *retries_at;
 };
 
 /* Docker Compose takes the words of both keys in either place. */
@@ -40,7 +40,7 @@ static struct restart_rule parse_rule(struct cmp_run *r, const struct cmp_node *
             return (struct restart_rule){.kind = words[i].kind, .at = n};
         }
     }
-    struct restart_rule rule = {RESTART_ON_FAILURE, n, 0, n};
+    struct restart_rule rule = {RESTART_ON_FAILURE, n, 0};
     if (!cmp_begins(n->text, "on-failure:") ||
         mu_parse_u64(n->text + strlen("on-failure:"), &rule.retries, NULL) < 0 ||
         rule.retries > INT32_MAX) {
@@ -61,43 +61,33 @@ static struct restart_rule rule_of(struct cmp_apps *all, const struct cmp_app *a
     struct restart_rule rule = parse_rule(
         all->r, condition != NULL ? condition : cmp_get(a->service, "restart"));
     double count = fmin(cmp_number(policy, "max_attempts", 0), INT32_MAX);
-    if (count > 0 && rule.kind == RESTART_ON_FAILURE && all->is_private) {
+    if (count > 0 && rule.kind == RESTART_ON_FAILURE) {
         rule.retries = (uint64_t)count;
-        rule.retries_at = attempts;
     } else if (count > 0) {
         cmp_warn(all->r, attempts,
-                 "'deploy.restart_policy.max_attempts' has no effect. %s",
-                 all->is_private ? "It needs 'condition: on-failure'."
-                                 : "Muster always restarts a service that exits.");
+                 "'deploy.restart_policy.max_attempts' has no effect. It needs "
+                 "'condition: on-failure'.");
     }
     return rule;
 }
 
-/* An older agent reports a stop of the engine as a failure of the program. */
-static void write_limit(struct cmp_apps *all, struct cmp_app *a, struct restart_rule rule)
+static void write_limit(struct cmp_app *a, struct restart_rule rule)
 {
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
     if (cmp_member(own, "maxRestarts") != NULL ||
         (cmp_member(own, "mayFinish") != NULL && !cmp_is(own, "mayFinish", "true"))) {
         return;
     }
-    if (!CMP_KEEPS(all, a, CMP_OLD_UNLIMITED_RESTARTS,
-                   .at = rule.retries > 0 ? rule.retries_at : rule.at,
-                   .instead = "This service starts again whenever it fails.",
-                   .correction =
-                       "After a failure, it starts again only as often as its 'restart' "
-                       "says. For no limit, write 'restart: on-failure'.")) {
-        cmp_json_set(a->json, "maxRestarts", json_integer((json_int_t)rule.retries));
-    }
+    cmp_json_set(a->json, "maxRestarts", json_integer((json_int_t)rule.retries));
 }
 
 void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
 {
     struct restart_rule rule = rule_of(all, a);
-    bool can_finish = all->is_private && !cmp_is(a->service, "deploy.mode", "global") &&
+    bool can_finish = !cmp_is(a->service, "deploy.mode", "global") &&
                       cmp_get(a->service, "x-muster.everyHost") == NULL &&
                       cmp_get(a->service, "x-muster.release.canary") == NULL;
-    if (all->is_private && rule.kind >= RESTART_ON_FAILURE) {
+    if (rule.kind >= RESTART_ON_FAILURE) {
         cmp_json_set(a->json, "mayEndAtStart", json_true());
     }
     if (rule.kind == RESTART_ALWAYS) {
@@ -106,7 +96,7 @@ void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
     if (can_finish) {
         cmp_json_set(a->json, "mayFinish", json_true());
         if (rule.kind == RESTART_NO || rule.retries > 0) {
-            write_limit(all, a, rule);
+            write_limit(a, rule);
         }
     } else if (rule.kind != RESTART_UNWRITTEN) {
         cmp_warn(all->r, rule.at,
@@ -135,11 +125,7 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
     }
     json_t *restart = json_pack("{ss}", "policy", "ON_FAILURE");
     double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", 0);
-    /* All versions have obeyed the number in `on-failure:N`. */
-    if (rule.retries > 0 &&
-        (rule.retries_at == rule.at ||
-         !CMP_KEEPS(all, a, CMP_OLD_UNLIMITED_RETRIES,
-                    .correction = "'max_attempts' limits its retries."))) {
+    if (rule.retries > 0) {
         cmp_json_set(restart, "retries", cmp_json_number((double)rule.retries));
     }
     if (delay_ms > 0) {
@@ -150,10 +136,36 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
 
 /* ---- rerun ---- */
 
+/* A cron job that no service waits for runs only on its schedule. */
+static bool may_run_at_deploy(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    if (!a->is_job) {
+        return cli_integer(a->json, "instances") > 0;
+    }
+    bool is_awaited = false;
+    for (size_t i = 0; i < all->count; i++) {
+        is_awaited |= all->v[i].needs[a - all->v];
+    }
+    return is_awaited;
+}
+
+static void
+guard_reruns(struct cmp_apps *all, const struct cmp_app *a, const struct cmp_node *own)
+{
+    if (!may_run_at_deploy(all, a) || cmp_is(a->service, "x-muster.rerun", "true")) {
+        return;
+    }
+    if (own == NULL) {
+        cmp_kept_guard(all, a, CMP_KEPT_NO_RERUN, NULL);
+    }
+    if (!a->is_job) {
+        cmp_kept_guard(all, a, CMP_KEPT_ANY, NULL);
+    }
+}
+
 void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    if (!all->is_private || a->original != NULL ||
-        cmp_get(a->service, CMP_PRE_START) != NULL) {
+    if (a->original != NULL || cmp_get(a->service, CMP_PRE_START) != NULL) {
         return;
     }
     const struct cmp_node *own = cmp_member(cmp_get(a->service, "x-muster"), "rerun");
@@ -161,8 +173,8 @@ void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
     if (value != NULL && !json_is_boolean(value)) {
         cmp_error(all->r, own, "'rerun' must be true or false.");
     }
-    bool reruns =
-        own != NULL ? json_is_true(value) : !CMP_KEEPS(all, a, CMP_OLD_NO_RERUN);
+    guard_reruns(all, a, own);
+    bool reruns = own == NULL || json_is_true(value);
     (void)json_object_del(a->json, "rerun"); /* it may be absent */
     if (reruns && !a->is_job) {
         cmp_json_set(a->json, "rerun", json_true());
@@ -171,10 +183,7 @@ void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
         (void)json_object_set_new(json_object_get(a->json, "labels"), CMP_LABEL_RERUN,
                                   json_string("true"));
     }
-    if (a->is_job && !cmp_is_withheld(all, a) &&
-        cmp_cluster_takes(
-            all, CMP_MASTERS, a->service,
-            "This job runs only before a release of a service that waits for it.")) {
+    if (a->is_job && !cmp_is_withheld(all, a)) {
         (void)json_array_append_new(all->out->repeatable_jobs, json_incref(a->json));
     }
 }

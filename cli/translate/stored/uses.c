@@ -35,21 +35,13 @@ static json_t *declare_secret(json_t *task, const char *key, const char *source)
     return json_pack("{ss}", "secret", key);
 }
 
-static void require_current_hosts(const struct cmp_apps *all,
-                                  const struct cmp_app *a,
-                                  const char *feature)
+static void require_private_form(const struct cmp_apps *all,
+                                 const struct cmp_app *a,
+                                 const char *feature)
 {
-    const json_t *old = cmp_host_before(all->cluster, CMP_MASTERS_AND_AGENTS, "0.5.0");
-    if (a->is_left_out) {
-        return;
-    }
-    if (!all->is_private) {
+    if (!a->is_left_out && !all->is_private) {
         cmp_error(all->r, a->service,
                   "%s need the private network. Add --network=private.", feature);
-    } else if (old != NULL) {
-        cmp_error(all->r, a->service,
-                  "%s need version 0.5.0 on all hosts. Upgrade %s first.", feature,
-                  cli_text(old, "hostname"));
     }
 }
 
@@ -112,8 +104,8 @@ static void write_stored_variables(struct cmp_apps *all,
     if (cmp_first(a->stored_variables) == NULL) {
         return;
     }
-    require_current_hosts(all, a, "Stored variables");
-    /* An older agent refuses this parameter. It would use a reference as the password. */
+    require_private_form(all, a, "Stored variables");
+    /* An agent that cannot replace the references must refuse the container. */
     cmp_json_add(docker, "parameters",
                  json_pack("{ssss}", "key", "stored-variables", "value", "true"));
     CMP_EACH(variable, a->stored_variables)
@@ -161,7 +153,7 @@ static void write_registry_secret(const struct cmp_apps *all,
     mu_auto_free char *source = plug_registry_secret(all->group, image);
     if (is_stored_secret(all, source) && !plug_image_is_pushed(image) &&
         json_object_get(docker, "pullConfig") == NULL) {
-        require_current_hosts(all, a, "Stored registry credentials");
+        require_private_form(all, a, "Stored registry credentials");
         cmp_json_set(docker, "pullConfig",
                      declare_secret(task, "muster-registry-auth", source));
     }

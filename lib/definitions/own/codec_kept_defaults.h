@@ -1,5 +1,5 @@
 /* The field `keptDefaults` of an app, and of a job's `run`. The masters store the list
- * for the CLI (cli/translate/defaults), and do not interpret its entries.
+ * for the CLI (cli/translate/kept_defaults.h), and do not interpret its entries.
  *
  * The list describes how the other fields came about. So no comparison includes it, and
  * it is stored only together with a change of another field. */

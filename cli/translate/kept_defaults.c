@@ -1,0 +1,199 @@
+/* See kept_defaults.h. */
+#include "cli/translate/kept_defaults.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "cli/described.h"
+#include "cli/fields.h"
+#include "cli/translate/carried.h"
+#include "cli/translate/postponed.h"
+#include "containers/compose_labels.h"
+
+/* In an app, or in a job's `run`. */
+#define KEPT_FIELD "keptDefaults"
+
+struct stored_service {
+    struct cmp_apps *all;
+    const struct cmp_app *a;
+    const json_t *task; /* the app, or the job's `run` */
+    const char *subject;
+};
+
+static bool has_field(const json_t *object, const char *key)
+{
+    return json_object_get(object, key) != NULL;
+}
+
+static bool has_label(const struct stored_service *s, const char *label)
+{
+    return has_field(json_object_get(cmp_stored(s->all, s->a), "labels"), label);
+}
+
+/* ---- what a stored definition shows ---- */
+
+static bool has_image_variable(const struct stored_service *s)
+{
+    return !has_field(json_object_get(s->task, "env"), s->subject) &&
+           !cmp_carries_parameter(s->all, s->a, "unset-env", s->subject);
+}
+
+static bool has_plain_copy(const struct stored_service *s)
+{
+    const json_t *file = cmp_carried_file(s->all, s->a, s->subject);
+    if (file == NULL) {
+        return cmp_carries_files_below(s->all, s->a, s->subject);
+    }
+    return !has_field(file, "owner") && !has_field(file, "blob");
+}
+
+static bool has_muster_stop(const struct stored_service *s)
+{
+    return !has_field(s->task, "dockerStop") && !has_label(s, PLUG_LABEL_DOCKER_STOP);
+}
+
+static bool has_proxied_clients(const struct stored_service *s)
+{
+    return !has_field(s->task, "directClients") && cmp_publishes_tcp(s->task);
+}
+
+static bool has_unshared_network(const struct stored_service *s)
+{
+    size_t i;
+    const json_t *entry, *segments = json_object_get(s->task, "segments");
+    json_array_foreach (segments, i, entry) {
+        const char *name =
+            json_is_string(entry) ? json_string_value(entry) : cli_text(entry, "name");
+        if (strcasecmp(name, s->subject) == 0) {
+            return true;
+        }
+    }
+    return segments == NULL && strcmp(s->subject, "default") == 0;
+}
+
+static bool has_finished_for_good(const struct stored_service *s)
+{
+    if (s->a->is_job) {
+        return !has_label(s, CMP_LABEL_RERUN);
+    }
+    return !has_field(s->task, "rerun") && cmp_has_exited(s->task);
+}
+
+static bool would_run_once_more(const struct stored_service *s)
+{
+    return has_finished_for_good(s) && cmp_rides_along(s->all, s->a, false);
+}
+
+/* ---- the guard ---- */
+
+static const struct kept_row {
+    const char *name; /* in the stored list. NULL: any entry */
+    bool (*is_stored)(const struct stored_service *s);
+    /* The first '@' in a text stands for the subject. */
+    const char *harm;
+    const char *line;
+    const char *job_line; /* NULL: the same */
+    /* The bridge form always has this behavior, so its list does not name it. */
+    bool is_of_bridge;
+} kept_rows[] = {
+    [CMP_KEPT_IMAGE_VARIABLE] =
+        {"image-variable", has_image_variable,
+         "@ has no value, so it would be unset instead of having the image's value, and "
+         "the service may not find its data. 'docker image inspect' shows that value.",
+         .line = "environment: {@: VALUE}"},
+    [CMP_KEPT_PLAIN_COPY] =
+        {"plain-copy", has_plain_copy,
+         "@ would get other owners and modes, which may lock the service out.",
+         .line = "x-muster: {mounts: {@: copies}}", .is_of_bridge = true},
+    [CMP_KEPT_MUSTER_STOP] = {"muster-stop", has_muster_stop,
+                              "The stop signal would reach only its shell, so the "
+                              "process below would be killed without saving its data.",
+                              .line = "x-muster: {dockerStop: false}"},
+    [CMP_KEPT_PROXIED_CLIENTS] =
+        {"proxied-clients", has_proxied_clients,
+         "Its published ports would bypass the input rules of the host's firewall.",
+         .line = "x-muster: {directClients: false}", .is_of_bridge = true},
+    [CMP_KEPT_UNSHARED_NETWORK] =
+        {"unshared-network", has_unshared_network,
+         "The network '@' would open all its ports to the other projects that name it.",
+         .line = "x-muster: {sharedNetworks: null}",
+         .job_line = "x-muster: {run: {sharedNetworks: null}}"},
+    [CMP_KEPT_NO_RERUN] = {"no-rerun", has_finished_for_good,
+                           "It would run again at each 'up'. A job also runs when it "
+                           "changes or when a service that waits for it restarts, as may "
+                           "happen now, so remove a job that must never run again.",
+                           .line = "x-muster: {rerun: false}"},
+    [CMP_KEPT_ANY] = {NULL, would_run_once_more,
+                      "It has exited, and its new definition would run it once more.",
+                      .line = "deploy: {replicas: 0}"},
+};
+
+static bool may_keep(const struct stored_service *s, const struct kept_row *row)
+{
+    const json_t *entry, *list = json_object_get(s->task, KEPT_FIELD);
+    if (list == NULL ||
+        (row->is_of_bridge && !cli_has_private_form(cmp_stored(s->all, s->a)))) {
+        return true;
+    }
+    if (row->name == NULL) {
+        return json_array_size(list) > 0;
+    }
+    const char *wanted = s->subject == NULL ? row->name
+                                            : mu_arena_printf(&s->all->r->arena, "%s:%s",
+                                                              row->name, s->subject);
+    size_t i;
+    json_array_foreach (list, i, entry) {
+        if (json_is_string(entry) && strcmp(json_string_value(entry), wanted) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *with_subject(const struct stored_service *s, const char *text)
+{
+    const char *at = strchr(text, '@');
+    if (at == NULL) {
+        return text;
+    }
+    return mu_arena_printf(&s->all->r->arena, "%.*s%s%s", (int)(at - text), text,
+                           s->subject, at + 1);
+}
+
+void cmp_kept_guard(struct cmp_apps *all,
+                    const struct cmp_app *a,
+                    enum cmp_kept_default kept,
+                    const char *subject)
+{
+    const struct kept_row *row = &kept_rows[kept];
+    const struct stored_service s = {all, a, cmp_stored_task(all, a), subject};
+    if (a->is_left_out || cmp_is_new(all, a) || !may_keep(&s, row) ||
+        !row->is_stored(&s)) {
+        return;
+    }
+    const char *line = a->is_job && row->job_line != NULL ? row->job_line : row->line;
+    const char *text =
+        mu_arena_printf(&all->r->arena,
+                        CLI_PLACE ": '%s' loses a default of an earlier Muster version. "
+                                  "%s To prevent that, give the service '%s'.",
+                        CLI_PLACE_OF(a->service->place), a->service->key,
+                        with_subject(&s, row->harm), with_subject(&s, line));
+    /* The name of the file need not be UTF-8. */
+    (void)json_object_set_new_nocheck(all->out->ending_defaults, text, json_true());
+}
+
+void cmp_kept_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *own = cmp_member(
+        cmp_get(a->service, a->is_job ? "x-muster.run" : "x-muster"), KEPT_FIELD);
+    if (own != NULL) {
+        cmp_error(all->r, own, "Muster writes '" KEPT_FIELD "' itself. Remove it.");
+    }
+    /* Without a list, this guard and the CLI of the previous release would both take a
+     * line that leaves the file for an old default. Nobody deploys the job of `compose
+     * run` again. */
+    if (all->cluster->apps != NULL && a->original == NULL) {
+        cmp_json_set(a->is_job ? json_object_get(a->json, "run") : a->json, KEPT_FIELD,
+                     json_array());
+    }
+}

@@ -1,0 +1,132 @@
+"""The guard stops a deploy in which the end of an old default could harm a service, and no other deploy."""
+import json
+import shutil
+import tempfile
+
+from leader import Leader, task_of
+from recorded import HERE, checkout
+
+WAITS = {"image": "app", "depends_on": {"it": {"condition": "service_completed_successfully"}}}
+SHELL = {"command": ["sh", "-ec", "prepare; serve"]}
+DATA = {"volumes": ["data:/data"]}
+
+
+def without(*fields):
+    return lambda definition: [task_of(definition).pop(field) for field in fields]
+
+
+def without_label(definition):
+    del definition["labels"]["MUSTER_COMPOSE_RERUN"]
+
+
+def without_unset(definition):
+    docker = definition["container"]["docker"]
+    docker["parameters"] = [each for each in docker["parameters"] if each["key"] != "unset-env"]
+
+
+def plain(definition):
+    definition["files"] = [{key: value for key, value in file.items() if key != "owner"} for file in definition["files"] if "folder" not in file]
+
+
+def exited(*fields):
+    return lambda definition: (without(*fields)(definition), definition.update(tasks=[]))
+
+
+def own(**settings):
+    return {"x-muster": settings}
+
+
+# (the entry of the list, the service, whether another one waits for it, what gives it the old default, the advised line, that line as settings)
+HARMS = [
+    ("image-variable:PGDATA", {"environment": {"PGDATA": None}}, False, without_unset, "environment: {PGDATA: VALUE}", {"environment": {"PGDATA": "/data"}}),
+    ("plain-copy:/closed", {"volumes": ["./closed:/closed:ro"]}, False, plain, "x-muster: {mounts: {/closed: copies}}", own(mounts={"/closed": "copies"})),
+    ("plain-copy:/text", {"configs": [{"source": "text", "mode": "0400"}]}, False, plain, "x-muster: {mounts: {/text: copies}}", own(mounts={"/text": "copies"})),
+    ("plain-copy:/run/secrets/key", {"secrets": [{"source": "key", "mode": "0400"}]}, False, plain, "x-muster: {mounts: {/run/secrets/key: copies}}",
+     own(mounts={"/run/secrets/key": "copies"})),
+    ("muster-stop", {**SHELL, **DATA}, False, without("dockerStop"), "x-muster: {dockerStop: false}", own(dockerStop=False)),
+    ("proxied-clients", {"ports": ["8000:80"]}, False, without("directClients"), "x-muster: {directClients: false}", own(directClients=False)),
+    ("unshared-network:edge", {"networks": ["edge"]}, False, without("sharedNetworks"), "x-muster: {sharedNetworks: null}", own(sharedNetworks=None)),
+    ("unshared-network:edge", {"networks": ["edge"]}, True, without("sharedNetworks"), "x-muster: {run: {sharedNetworks: null}}", own(run={"sharedNetworks": None})),
+    ("no-rerun", {}, True, without_label, "x-muster: {rerun: false}", own(rerun=False)),
+    ("no-rerun", {}, False, exited("rerun"), "x-muster: {rerun: false}", own(rerun=False)),
+    ("muster-stop", own(rerun=False), False, exited("dockerStop"), "deploy: {replicas: 0}", {"deploy": {"replicas": 0}}),
+]
+# (the service, what gives it an old default)
+HARMLESS = [
+    ({}, without("rerun", "dockerStop", "directPeers")),
+    ({}, exited("dockerStop")),
+    (SHELL, without("dockerStop")),
+    (DATA, without("dockerStop")),
+    ({"command": ["sh", "-c", "prepare; exec serve"], **DATA}, without("dockerStop")),
+    ({"volumes": ["./conf:/conf:ro"]}, plain),
+    ({"volumes": ["./closed:/closed:ro"], **own(mounts={"/closed": "files"})}, plain),
+    ({"ports": ["8000:80"], **own(directClients=True)}, without("directClients")),
+    (own(rerun=True), exited("rerun")),
+    (own(schedule="0 3 * * *"), without_label),
+]
+
+
+def write(folder, service, is_awaited=False):
+    services = {"it": {"image": "app", **service}, **({"web": WAITS} if is_awaited else {})}
+    (folder / "compose.yaml").write_text(json.dumps({"services": services, "volumes": {"data": {}}, "networks": {"edge": {"name": "edge"}},
+                                                     "configs": {"text": {"content": "text"}}, "secrets": {"key": {"environment": "OUT"}}}))
+
+
+def stored_with(leader, folder, make_old, kept):
+    """`kept` is the stored list, or None for a service without one."""
+    stored = leader.translate(folder, {})
+    assert stored, leader.output
+    definition = stored.get("/shop/it") or stored["shop.it"]
+    make_old(definition)
+    del task_of(definition)["keptDefaults"]
+    if kept is not None:
+        task_of(definition)["keptDefaults"] = kept
+    return stored
+
+
+def advised(leader, folder, stored, *flags):
+    assert leader.translate(folder, stored, *flags), ("diff works", leader.output)
+    return leader.advised_lines()
+
+
+def each_harm_is_stopped_until_its_line_is_written(leader, folder):
+    for entry, service, is_awaited, make_old, line, settings in HARMS:
+        write(folder, service, is_awaited)
+        assert not advised(leader, folder, stored_with(leader, folder, make_old, [])), ("with an empty list, the user has made this change", line)
+        olds = [stored_with(leader, folder, make_old, kept) for kept in ([entry], None)]
+        for stored in olds:
+            assert advised(leader, folder, stored) == [f"it: {line}"], (line, leader.output)
+        assert leader.translate(folder, olds[0], "--force", verb="apply") is None and leader.advised_lines() == [f"it: {line}"], leader.output
+        assert "--drop-kept-defaults" in leader.output and set(leader.changes) <= {"/muster/image-facts", "/muster/turns"}, (leader.changes, leader.output)
+        write(folder, {**service, **settings}, is_awaited)
+        for stored in olds:
+            assert not advised(leader, folder, stored), (line, leader.output)
+
+
+def harmless_changes_pass(leader, folder):
+    for service, make_old in HARMLESS:
+        write(folder, service)
+        assert not advised(leader, folder, stored_with(leader, folder, make_old, None)), (service, leader.output)
+
+
+def a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder):
+    write(folder, {"ports": ["8000:80"], "volumes": ["./closed:/closed:ro"]})
+    stored = leader.translate(folder, {}, "--network=bridge")
+    assert stored["/shop/it"]["keptDefaults"] == [] and not advised(leader, folder, stored), leader.output
+    assert advised(leader, folder, stored, "--network=private") == ["it: x-muster: {directClients: false}", "it: x-muster: {mounts: {/closed: copies}}"], leader.output
+
+
+def main():
+    leader = Leader()
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = checkout(HERE / "everything", scratch)
+        shutil.copytree(folder / "conf", folder / "closed").chmod(0o700)
+        for path in folder / "closed", *(folder / "closed").rglob("*"):
+            shutil.chown(path, folder.stat().st_uid, folder.stat().st_gid)
+        each_harm_is_stopped_until_its_line_is_written(leader, folder)
+        harmless_changes_pass(leader, folder)
+        a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder)
+
+
+if __name__ == "__main__":
+    main()
