@@ -89,8 +89,23 @@ def only_its_own_failure_ends_a_service(c, p):
     check(len(p.lines("web")) == 2, "it stays ended", p.lines("web"))
 
 
+def an_old_service_that_has_exited_runs_no_more(c, p):
+    text = 'services:\n  seed: {image: probe, command: say seed x, volumes: ["${OUT}:/out"], x-muster: {rerun: false%s}%s}\n'
+    p.write("compose.yaml", text % (", dockerStop: false", ""))
+    p.up()
+    wait(lambda: c.get("/muster/apps/exited/seed")["status"] == "finished", "the service exits")
+    c.accepted("PUT", "/v2/apps/exited/seed?force=true", {"keptDefaults": ["muster-stop"], "backoffSeconds": 2})  # The list is stored only with another change.
+    c.wait_quiet()
+    p.write("compose.yaml", text % ("", ""))
+    check(not p.up(may_fail=True) and "deploy: {replicas: 0}" in p.said, "up names the line", p.said)
+    p.write("compose.yaml", text % ("", ", deploy: {replicas: 0}"))
+    p.up()
+    check(p.lines("seed") == ["x"] and diff(p) == 0, "with that line, the service has run once", p.lines("seed"), p.said)
+
+
 def projects_start_and_end():
-    with one_host() as c, Project("stored", c) as stored, Project("ends", c) as ends:
+    with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends:
+        an_old_service_that_has_exited_runs_no_more(c, exited)
         a_stored_service_gets_the_current_rules(c, stored)
         a_job_without_rerun_runs_for_new_files(ends)
         only_its_own_failure_ends_a_service(c, ends)

@@ -264,7 +264,7 @@ MAY_KNOW_CONVENTIONS = (
     "lib/apps/compose/", "lib/apps/compose_service.h", "tests/",
     "lib/rights/harmless.c",  # lists the labels that need no approval
     "plugins/api/marathon/apply/codec_retired.c",  # writes the labels of a removed service
-    "cli/described.c", "cli/translate/defaults/derive.c",  # for older leaders and clients
+    "cli/described.c",  # for responses without a description
     "cli/translate/names/", "cli/compose/removal.c",  # the engine's name of a volume, which only its label has
     *(f"cli/translate/{name}." for name in "holders networks path_results paths stores translate volumes".split()))
 # Docker's `mount` parameter has one writer and one decoder.

@@ -321,13 +321,13 @@ def a_team_finds_everything_and_restores_its_backup(part):
         check(blobs and not missing, "the master has the blobs of the pushed image", missing)
         h.processes.append(team.start(h.dir, "agent", h.expected["made"]))
         wait(lambda: [t for t in get(8080, "/v2/apps/ledger/tasks")["tasks"] if t["state"] == "TASK_RUNNING" and t["id"] not in answers["tasks"]], "the task is replaced")
-        plan = json.loads(team.muster(admin, "diff", "-f", part / "compose.yaml", "--json", code=7))  # its first deployment has not ended
-        changes = [(app["id"], change["member"], len(app["corrections"])) for app in plan["apps"] for change in app.get("changes", [])]
-        check(changes == [("/shop/web", "directPeers", 1)], "the same Compose file brings one correction, which diff names", changes)
-        team.muster(admin, "apply", "-f", part / "compose.yaml", "--force", "--detach")  # no host is a gateway
-        versions = {a["id"]: a["versionInfo"]["lastConfigChangeAt"] if a["id"].startswith("/shop/") else a["version"] for a in get(8080, "/v2/apps")["apps"]}
-        wrong = list(differences({name: app["version"] for name, app in answers["apps"].items()}, versions))
-        check(not wrong, "the correction restarts nothing, and no other app changes", *wrong)
+        plan = json.loads(team.muster(admin, "diff", "-f", part / "compose.yaml", "--json", code=7))
+        changed = {change["member"] for app in plan["apps"] for change in app.get("changes", [])}
+        check("directClients" in changed and not changed & {"container.volumes", "borrows"}, "the same Compose file brings new defaults, and keeps its volumes", changed)
+        team.muster(admin, "apply", "-f", part / "compose.yaml", "--force", "--detach", code=1)  # the published port would bypass the firewall
+        wrong = list(differences({name: app["version"] for name, app in answers["apps"].items()}, {a["id"]: a["version"] for a in get(8080, "/v2/apps")["apps"]}))
+        check(not wrong, "the refused deploy changes no app", *wrong)
+        team.muster(admin, "apply", "-f", part / "compose.yaml", "--force", "--detach", "--drop-kept-defaults")  # no host is a gateway
         check([file.read_text() for file in team.orders(h.dir)] == ["not saved\n"], "the volume has its data")
         team.muster(admin, "volume", "restore", "ledger", "--backup=latest")
         wait(lambda: len(team.orders(h.dir)) == 1, "the replaced volume is given up")
