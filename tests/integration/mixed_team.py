@@ -125,11 +125,14 @@ def three_hosts_are_upgraded_with_no_failed_request_and_no_restarted_task():
     def tasks():
         return {t["id"] for t in c.wait_running("shop/web", 3)}
 
+    def versions():
+        return {row["version"] for row in c.get("/muster/nodes")["nodes"] + c.get("/muster/status")["masters"]}
+
     with OldHosts() as c:
         c.accepted("POST", "/v2/apps", {**WEB, "constraints": [["hostname", "GROUP_BY"]], "release": {"canary": 1, "watchSeconds": 0}})
         c.wait_quiet()
         c.wait_hosts()
-        new, old = c.masters
+        (new, old), released = c.masters, versions()
         with no_request_fails(c) as flows:
             def upgrade(*nodes):
                 before = tasks()
@@ -145,6 +148,7 @@ def three_hosts_are_upgraded_with_no_failed_request_and_no_restarted_task():
                 c.restart("/shop/web")
                 wait(lambda: tasks() <= flows(), f"the instances that {master.name} has started get requests")
             upgrade(old, c.agents[1])
+        wait(lambda: not released & versions(), "all hosts have left the previous release")
 
 
 def the_store_of_plugins_outlasts(c, new, turn):
