@@ -1018,7 +1018,6 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
     keeper_start(r->keeper);
     struct agent_event ev = {.type = AGENT_EV_REPLAYED};
     step(r, &ev);
-    cleaner_sweep(r->cleaner);
     return 0;
 }
 

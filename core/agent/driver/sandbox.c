@@ -14,6 +14,7 @@
 
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
+#include "agent/driver/migration/modes.h"
 #include "agent/driver/mounts/plan.h"
 #include "base/alloc.h"
 #include "domain/resource_forms.h"
@@ -91,34 +92,6 @@ static int make_directory(const struct sandbox_job *p,
     return rc;
 }
 
-/* An older agent with a strict umask has made directories that other users cannot pass.
- * A task without an image reaches its sandbox through them. */
-static void open_the_way(const struct sandbox_job *p, const struct plug_user *user)
-{
-    const char *rest = mount_path_below(p->dir, p->work_dir);
-    int fd = rest != NULL ? open(p->work_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-    struct stat st;
-    while (fd >= 0 && *rest != '\0' && fstat(fd, &st) == 0 && st.st_uid == 0) {
-        bool is_member = false;
-        for (size_t i = 0; i < user->group_count; i++) {
-            is_member = is_member || user->groups[i] == st.st_gid;
-        }
-        mode_t needed = is_member ? S_IXGRP : S_IXOTH;
-        if ((st.st_mode & needed) == 0) {
-            (void)fchmod(fd, (st.st_mode & 07777) | needed); /* else the launch fails */
-        }
-        mu_auto_free char *name = mu_xstrndup(rest, strcspn(rest, "/"));
-        rest += strlen(name);
-        rest += strspn(rest, "/");
-        int next = openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-        close(fd);
-        fd = next;
-    }
-    if (fd >= 0) {
-        close(fd);
-    }
-}
-
 /* The tasks of a group share the volumes of their executor. So the first user keeps such
  * a volume, and the containerizer lets the others in (containers/handover.h). A volume
  * that was created as shared is left to the containerizer altogether. */
@@ -149,7 +122,7 @@ static int make_sandbox(const struct sandbox_job *p,
 {
     int rc = make_directory(p, user, p->dir, err);
     if (rc == 0 && user->must_switch && !p->has_image && p->work_dir != NULL) {
-        open_the_way(p, user);
+        modes_open_path(p->work_dir, p->dir, user);
     }
     rc = rc == 0 ? volumes_check(p->work_dir, &p->borrowed, err) : rc;
     rc = rc == 0 ? give_volumes(p, user, &p->resources, err) : rc;

@@ -216,28 +216,6 @@ static void removing_a_sandbox_also_removes_its_empty_parent_directories(void **
     assert_true(is_there(x, "slaves"));
 }
 
-static void a_sweep_removes_empty_leftover_directories_but_no_sandbox(void **state)
-{
-    struct fixture *x = *state;
-    make(x, TASK "old/runs");
-    make(x, TASK "new/runs/just-made");
-    make(x, "slaves/S1/frameworks/F/executors/old/runs");
-    cleaner_sweep(x->cleaner);
-    cleaner_measure(x->cleaner);
-    /* The sweep runs on another worker thread and has no callback, so poll for its
-     * result. */
-    uint64_t end_ms = x->th->host->now_ms(x->th->host) + WAIT_MS;
-    while ((is_there(x, "slaves/S1") || is_there(x, TASK "old")) &&
-           x->th->host->now_ms(x->th->host) < end_ms) {
-        x->is_done = false;
-        cleaner_measure(x->cleaner);
-        assert_true(test_host_run_until(x->th, &x->is_done, WAIT_MS));
-    }
-    assert_false(is_there(x, "slaves/S1"));
-    assert_false(is_there(x, TASK "old"));
-    assert_true(is_there(x, TASK "new/runs/just-made"));
-}
-
 static void a_removal_ends_when_the_agent_stops(void **state)
 {
     struct fixture *x = *state;
@@ -258,7 +236,6 @@ int main(void)
         T(a_tree_deeper_than_any_path_is_removed),
         T(directories_without_rights_are_removed_by_their_owner),
         T(removing_a_sandbox_also_removes_its_empty_parent_directories),
-        T(a_sweep_removes_empty_leftover_directories_but_no_sandbox),
         T(a_removal_ends_when_the_agent_stops),
         T(a_mounted_volume_keeps_its_files), /* last: it changes this thread's mounts */
     };

@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "agent/driver/launches.h"
+#include "agent/driver/migration/stranded.h"
 #include "agent/driver/mounts/paths.h"
 #include "agent/driver/mounts/plan.h"
-#include "agent/driver/mounts/stranded.h"
 #include "agent/driver/secrets.h"
 #include "apps/local_volume.h"
 #include "base/alloc.h"

@@ -1,7 +1,6 @@
 /* See cleaner.h. */
 #include "agent/driver/disk/cleaner.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
@@ -11,7 +10,7 @@
 #include <unistd.h>
 
 #include "agent/driver/disk/remove_tree.h"
-#include "agent/driver/mounts/stranded.h"
+#include "agent/driver/migration/stranded.h"
 #include "base/alloc.h"
 #include "containers/output_times.h"
 
@@ -139,55 +138,6 @@ void cleaner_remove(struct cleaner *c, const char *sandbox)
 void cleaner_measure(struct cleaner *c)
 {
     start(c, NULL);
-}
-
-/* ---- directories that older versions left ---- */
-
-/* The levels are slaves / ID / frameworks / ID / executors / ID / runs. The sandboxes
- * below them stay, because their tasks may have just begun. */
-enum { LEVELS = 7 };
-
-static void sweep(const struct cleaner *c, int at, const char *name, unsigned level)
-{
-    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (dir == NULL) {
-        if (fd >= 0) {
-            close(fd);
-        }
-        return;
-    }
-    const struct dirent *e;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads dir */
-    while (!atomic_load(&c->is_cancelled) && (e = readdir(dir)) != NULL) {
-        /* Try to remove each entry. The kernel refuses everything but empty
-         * directories. */
-        if (e->d_name[0] == '.' || unlinkat(fd, e->d_name, AT_REMOVEDIR) == 0) {
-            continue;
-        }
-        if (errno == ENOTEMPTY && level + 1 < LEVELS) {
-            sweep(c, fd, e->d_name, level + 1);
-            (void)unlinkat(fd, e->d_name, AT_REMOVEDIR); /* fails if it is in use */
-        }
-    }
-    (void)closedir(dir); /* nothing was written */
-}
-
-static void work_sweep(void *arg)
-{
-    const struct cleaner *c = arg;
-    sweep(c, AT_FDCWD, c->agents, 1);
-}
-
-static void on_swept(void *arg)
-{
-    (void)arg;
-}
-
-void cleaner_sweep(struct cleaner *c)
-{
-    /* If this fails, the next start of the agent tries again. */
-    (void)c->host->work(c->host, work_sweep, on_swept, c);
 }
 
 /* ---- life ---- */

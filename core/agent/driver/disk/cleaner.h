@@ -26,7 +26,8 @@ struct cleaner *cleaner_create(const struct mu_host *host,
                                cleaner_cb cb,
                                void *arg);
 /* Before the first removal, pass each record of the journal to cleaner_note(), and then
- * call cleaner_survey(). They find the sandboxes that must stay (mounts/stranded.h). */
+ * call cleaner_survey(). They find the sandboxes that must stay (migration/stranded.h).
+ */
 void cleaner_note(struct cleaner *c, const struct agent_record *r);
 void cleaner_survey(struct cleaner *c);
 /* Remove a sandbox, and all directories above it that are empty afterwards. The status is
@@ -34,9 +35,6 @@ void cleaner_survey(struct cleaner *c);
 void cleaner_remove(struct cleaner *c, const char *sandbox);
 /* Only measure the space. cb gets NULL as the sandbox. */
 void cleaner_measure(struct cleaner *c);
-/* Remove empty directories of ended tasks, which older versions have left. The sandboxes
- * themselves stay. cb is not called. */
-void cleaner_sweep(struct cleaner *c);
 /* Make running jobs end soon. The next start of the agent removes the rest. */
 void cleaner_cancel(struct cleaner *c);
 /* Call this after the host has stopped, because jobs may run until then. c may be

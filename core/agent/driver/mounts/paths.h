@@ -11,7 +11,7 @@
 #include <muster/task.h>
 
 /* A sandbox's directory with this file held only fetched files when a volume covered it.
- * See stranded.h. */
+ * See migration/stranded.h. */
 #define MOUNT_COVERED_MARK ".covered-by-a-volume"
 
 /* Replace the volumes of `task`, which must be the caller's own copy, with the list that

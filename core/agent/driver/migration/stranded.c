@@ -1,7 +1,7 @@
 /* See stranded.h. The paths of sandboxes are relative to the work_dir, because the
  * work_dir may have been moved. The file has two lines for each directory: its path, and
  * the path of the volume that should have the data. */
-#include "agent/driver/mounts/stranded.h"
+#include "agent/driver/migration/stranded.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,16 +1,16 @@
 /* Protects data that is stranded in a sandbox.
  *
  * Older agents did not resolve a relative host path against the task's other volumes
- * (plan.h). Their tasks wrote to the sandbox's own directory, which the volume should
- * have covered. That directory may hold the only copy of a database. So the agent warns
- * about each such directory that has files, and does not remove its sandbox until a
+ * (mounts/plan.h). Their tasks wrote to the sandbox's own directory, which the volume
+ * should have covered. That directory may hold the only copy of a database. So the agent
+ * warns about each such directory that has files, and does not remove its sandbox until a
  * person has removed the directory.
  *
  * The journal tells where to look: it has the volumes of recent tasks, the persistent
  * volumes of the agent, and all sandboxes. The journal forgets deleted apps, so the
  * findings are stored in <work_dir>/meta/stranded. */
-#ifndef MU_AGENT_DRIVER_MOUNTS_STRANDED_H
-#define MU_AGENT_DRIVER_MOUNTS_STRANDED_H
+#ifndef MU_AGENT_DRIVER_MIGRATION_STRANDED_H
+#define MU_AGENT_DRIVER_MIGRATION_STRANDED_H
 
 #include <muster/host.h>
 
