@@ -9,9 +9,6 @@
  * summary, life-cycle methods, interfaces, size of the ops, methods of the ops, and
  * flags.
  *
- * If a plugin of this source tree is locked, the search passes over unlocked files of its
- * name, which are of an older version.
- *
  * The loader never unloads a plugin that has run, because threads of the plugin may still
  * execute its code. Use the loader only on the main thread, because libltdl is not
  * thread-safe. */

@@ -145,24 +145,6 @@ static void on_abdicate(void *arg)
     candidate_give_up(b->drivers->candidate);
 }
 
-static void note_older_master(void *arg, const void *data)
-{
-    const struct mu_member_row *row = data;
-    const char *version = row->member->version;
-    if (row->state != MU_MEMBER_AWAY && version != NULL && version[0] != '\0' &&
-        strverscmp(version, "0.3.0") < 0) {
-        *(bool *)arg = true;
-    }
-}
-
-static bool has_older_master(void *arg)
-{
-    const struct backup_setup *b = arg;
-    bool is_found = false;
-    (void)roster_query(b->drivers->roster, NULL, note_older_master, &is_found);
-    return is_found;
-}
-
 static void on_failed(void *arg, const char *text)
 {
     const struct backup_setup *b = arg;
@@ -201,7 +183,6 @@ int backup_setup_open(struct runtime *rt,
         .is_exempt = {registry_is_private(rt->registry)},
         .has_one_plugin = rt->registry == rt->app_registry,
         .search = on_search,
-        .has_older_master = has_older_master,
         .abdicate = on_abdicate,
         .failed = on_failed,
     };

@@ -24,8 +24,9 @@ void plug_retention_of(const struct mu_core *core,
                        "agents to keep data.",
                        host);
     } else if (rc > 0 && row.retention_ms == 0) {
-        (void)snprintf(out->why_not, sizeof(out->why_not),
-                       "Nothing is kept on %.255s, because its agent has %s.", host,
-                       row.is_too_old ? "an older version" : "--volume_retention=0secs");
+        (void)snprintf(
+            out->why_not, sizeof(out->why_not),
+            "Nothing is kept on %.255s, because its agent has --volume_retention=0secs.",
+            host);
     }
 }

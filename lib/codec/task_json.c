@@ -13,9 +13,7 @@
 
 /* Most members are those of TaskInfo in Mesos. In Mesos, `grace` is a part of the
  * KillPolicy. */
-/* The resources of a task or an executor. Shared volumes have a member of their own,
- * which older versions ignore. An older agent would abort if its journal had two running
- * tasks with the same volume. */
+/* The resources of a task or an executor. Shared volumes have a field of their own. */
 static void held_encode(struct mu_jw *w, const struct mu_resources *r)
 {
     struct mu_resources buffer = {0};
@@ -544,10 +542,8 @@ struct mu_executor_info *executor_info_decode(struct mu_jr *r, const struct mu_j
 
 /* Members with the value 0, false or NULL are left out. */
 
-/* After a downgrade, an older agent may read operations from the journal, and it refuses
- * an unknown operation type. So an operation that resizes a volume is written with the
- * type 0, which the older decoder accepts, and with the member `resize`. That member is
- * negative if the volume shrinks. */
+/* The format gives an operation that resizes a volume the type 0, and the field `resize`.
+ * That field is negative if the volume shrinks. */
 static bool is_resize(uint32_t type)
 {
     return type == MU_OPERATION_GROW || type == MU_OPERATION_SHRINK;

@@ -56,13 +56,11 @@ void externals_decode(struct mu_jr *r,
     }
 }
 
-/* Version 0.3.0 refuses folders, links and owners. So they are in a list that it skips,
- * each with its index among all entries. */
+/* The format has folders, links and owners in a list of their own, each with its index
+ * among all entries. */
 #define FILE_LAYOUT "file_layout"
 
-/* Older versions keep a blob as Base64, and their agents fail its task, because a blob's
- * name is never valid Base64. An unknown kind would make the whole record unreadable for
- * them, and with an unknown list they would start the task without its files. */
+/* The format gives a blob the kind Base64. A blob's name is never valid Base64. */
 static uint32_t stored_file_kind(const struct mu_task_file *f)
 {
     return f->kind == MU_FILE_BLOB ? MU_FILE_BASE64 : f->kind;

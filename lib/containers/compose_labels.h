@@ -1,5 +1,4 @@
-/* Labels of a task that make its Docker container behave as under Docker Compose. Agents
- * before 0.4.0 ignore them. */
+/* Labels of a task that make its Docker container behave as under Docker Compose. */
 #ifndef PLUG_COMPOSE_LABELS_H
 #define PLUG_COMPOSE_LABELS_H
 
@@ -10,8 +9,7 @@
 /* The container starts only when a client has attached to it. The value is a
  * plug_attach_lock() of entrance.h. */
 #define PLUG_LABEL_ATTACHED "MUSTER_COMPOSE_ATTACHED"
-/* The first app id of a renamed service, from which its host names are derived. Agents
- * before 0.5.0 ignore it. */
+/* The first app id of a renamed service, from which its host names are derived. */
 #define PLUG_LABEL_FIRST_ID "MUSTER_COMPOSE_FIRST_ID"
 /* The ID of an image that has no digest. Agents ignore it, but a change restarts the
  * task. */

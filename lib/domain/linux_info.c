@@ -7,8 +7,8 @@
 #include "domain/message.h"
 
 enum {
-    NEEDS_RIGHTS = 1,     /* the release ddc266ff enforces it, too */
-    NEEDS_LINUX_INFO = 2, /* only agents with MU_CAN_LINUX_INFO do */
+    NEEDS_RIGHTS = 1,
+    NEEDS_LINUX_INFO = 2,
     NEEDS_ROOT = 4,
 };
 
@@ -41,8 +41,7 @@ unsigned linux_info_needs(const struct mu_pairs *parameters)
     return needs;
 }
 
-const char *
-linux_info_obstacle(const struct mu_pairs *parameters, bool is_group, uint32_t abilities)
+const char *linux_info_obstacle(const struct mu_pairs *parameters, uint32_t abilities)
 {
     unsigned needs = linux_info_needs(parameters);
     if (needs == 0 || mu_pairs_get(parameters, PLUG_MAY_RUN_UNCONFINED) != NULL) {
@@ -54,13 +53,7 @@ linux_info_obstacle(const struct mu_pairs *parameters, bool is_group, uint32_t a
     if ((needs & NEEDS_ROOT) != 0 && (abilities & MU_LACKS_ROOT) != 0) {
         return "does not run as root";
     }
-    /* Every release with MU_CAN_NETWORK knows the capabilities and the seccomp profile of
-     * a task, but not those of a group. */
-    bool is_new =
-        (needs & NEEDS_LINUX_INFO) != 0 || (is_group && (needs & NEEDS_RIGHTS) != 0);
-    uint32_t enough = MU_CAN_LINUX_INFO | (is_new ? 0u : MU_CAN_NETWORK);
-    return needs != NEEDS_ROOT && (abilities & enough) == 0 ? "needs an upgrade for that"
-                                                            : NULL;
+    return NULL;
 }
 
 bool linux_info_has_rights(const struct mu_pairs *parameters)

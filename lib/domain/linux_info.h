@@ -6,11 +6,10 @@
 
 #include <muster/task.h>
 
-/* `parameters` are those of a container of the type MESOS, or of a pod. is_group: they
- * belong to a pod or to the executor of a task group. Returns NULL if an agent with these
- * abilities enforces them. Otherwise returns the reason, which continues "the agent". */
-const char *
-linux_info_obstacle(const struct mu_pairs *parameters, bool is_group, uint32_t abilities);
+/* `parameters` are those of a container of the type MESOS, or of a pod. Returns NULL if
+ * an agent with these abilities enforces them. Otherwise returns the reason, which
+ * continues "the agent". */
+const char *linux_info_obstacle(const struct mu_pairs *parameters, uint32_t abilities);
 /* Parameters with the same result have the same obstacles. */
 unsigned linux_info_needs(const struct mu_pairs *parameters);
 /* Return true if the parameters ask for capabilities or for a seccomp profile. */

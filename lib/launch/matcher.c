@@ -241,8 +241,8 @@ static bool has_native_network(const struct mu_app *app)
  * not run. */
 static bool match_abilities(const struct match_request *in, struct match_result *out)
 {
-    const char *obstacle = linux_info_obstacle(enforced_linux_info(in->app),
-                                               in->app->pod != NULL, in->abilities);
+    const char *obstacle =
+        linux_info_obstacle(enforced_linux_info(in->app), in->abilities);
     const struct {
         uint32_t ability;
         bool is_needed;

@@ -16,9 +16,7 @@ enum finding { NOT_ASKED, FOUND_SAFE, FOUND_UNSAFE };
 struct hearing {
     const struct plug_case *c;
     int status;
-    /* Each of these takes a walk, so a definition asks only once. */
-    enum finding agents, partners;
-    char older_host[128];
+    enum finding partners; /* this takes a walk, so a definition asks only once */
 };
 
 void plug_note_refused(const struct plug_viewer *v,
@@ -99,31 +97,6 @@ static int approval_status(const struct plug_case *c, const char *setting)
 }
 
 /* ---- harms that depend on the cluster ---- */
-
-static void on_heard_agent(void *arg, const void *row)
-{
-    struct hearing *h = arg;
-    const struct mu_agent_row *a = row;
-    bool has_version = a->version != NULL && a->version[0] != '\0';
-    if (has_version ? strverscmp(a->version, "0.4.0") < 0 : a->connected) {
-        h->agents = FOUND_UNSAFE;
-        (void)snprintf(h->older_host, sizeof(h->older_host), "%.100s", a->hostname);
-    }
-}
-
-/* A definition can choose its host, so each agent counts. */
-static bool are_parts_safe(struct hearing *h)
-{
-    const struct mu_core *core = h->c->v->core;
-    if (h->agents == NOT_ASKED) {
-        h->agents = FOUND_SAFE;
-        if (core->query(core, MU_Q_AGENTS, NULL, on_heard_agent, h) < 0 ||
-            core->query(core, MU_Q_UNREACHABLE_AGENTS, NULL, on_heard_agent, h) < 0) {
-            h->agents = FOUND_UNSAFE;
-        }
-    }
-    return h->agents == FOUND_SAFE;
-}
 
 static void hear_harm(void *arg, const struct plug_harm *harm);
 
@@ -206,12 +179,6 @@ static bool is_approvable(const struct plug_harm *harm)
 static char *remedy_of(const struct hearing *h, const struct plug_harm *harm)
 {
     void *instance = NULL;
-    if (harm->kind == PLUG_HARM_PART) {
-        return plug_format(" A subfolder or a single file of a volume needs version "
-                           "0.4.0 on all agents%s%s.",
-                           h->older_host[0] != '\0' ? ", so upgrade or remove " : "",
-                           h->older_host);
-    }
     if (!is_approvable(harm) || approvals_of(h->c->v->host, &instance) == NULL) {
         return plug_strdup("");
     }
@@ -249,8 +216,7 @@ static void explain_harm(const struct hearing *h, const struct plug_harm *harm)
 static void hear_harm(void *arg, const struct plug_harm *harm)
 {
     struct hearing *h = arg;
-    if ((harm->kind == PLUG_HARM_PART && are_parts_safe(h)) ||
-        (leads_to_partners(h->c->id, harm) && are_partners_safe(h))) {
+    if (leads_to_partners(h->c->id, harm) && are_partners_safe(h)) {
         return;
     }
     int status = is_approvable(harm) ? approval_status(h->c, harm->setting) : 403;

@@ -551,13 +551,6 @@ int warden_restore(struct warden *k,
     if (check_stores(k, &content, err) < 0) {
         return MU_E_UNSUPPORTED;
     }
-    /* Such a master would finish the restore without that store. */
-    if (backup_file_get(&content, BACKUP_PLUGINS).len > 0 &&
-        k->cfg.has_older_master(k->cfg.arg)) {
-        return mu_fail(err, MU_E_UNSUPPORTED,
-                       "it holds entries of plugins, which a master before version 0.3.0 "
-                       "would leave out. Upgrade or stop all such masters");
-    }
     rc = accept_request(k, cb, arg, err);
     if (rc < 0) {
         return rc;

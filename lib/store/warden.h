@@ -39,8 +39,6 @@ struct warden_config {
     /* Find out whether another registry has state for this store. The answer is one call
      * of warden_searched(), at once or later. One search runs at a time. */
     void (*search)(void *arg, const char *store);
-    /* Could a master lead next that does not know the store of the plugins? */
-    bool (*has_older_master)(void *arg);
     /* End the leadership at once. Never called inside a step of a machine. */
     void (*abdicate)(void *arg);
     void (*failed)(void *arg, const char *text); /* this process must end */

@@ -5,7 +5,7 @@
 
 /* The text is about no fault. It goes to the member `advice`, and makes no alert. */
 #define PLUG_KEY_ADVICE "advice/"
-/* Commands before 0.4.0 make these two kinds by themselves, so they do not get them. */
+/* These two kinds come last in the status, because they often follow from others. */
 #define PLUG_KEY_LAST_RUN "last-run/"
 #define PLUG_KEY_SERVICES "services/"
 /* No gateway serves the app, and the status makes an outage of that. The text is only the

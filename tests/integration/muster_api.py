@@ -129,9 +129,6 @@ def a_crash_loop_shows_until_a_new_version_runs(c):
         row = rows(c, "?since=").get("/shaky", {})
         return row.get("status_now") == "running" and (row["status"], row["symptom"]) == ("failing", "crashing")
     wait(is_crashing, "the app is failing while its fourth instance runs")
-    for client, query, is_hidden in ("0.3.0", "", True), ("0.4.0", "", True), ("0.4.0", "?group=/", False), ("0.4.1", "", False), ("0.30.0", "", False), ("mine", "", False):
-        listed = raw(c.api, "/muster/apps" + query, {"User-Agent": f"muster/{client}"})[2]
-        check((b'"failing"' not in listed) == is_hidden, "only the reboot of a released command gets no symptoms", client, query)
     check(b"crashing" in subprocess.check_output([cluster.MUSTER, "app", "list", f"--url=http://127.0.0.1:{c.api}"], timeout=60), "the command line shows it")
     check(b'muster_app_crashing{app="/shaky"} 1' in raw(c.api, "/metrics/prometheus")[2], "a metric shows it")
     wait(lambda: len({name for path in cluster.files_below(c.dir, "plugins.log") for name in re.findall(rb"shaky[.\w-]* has failed on", path.read_bytes())}) == 3, "the crashes are stored")

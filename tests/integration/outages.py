@@ -201,8 +201,6 @@ def a_stalled_gateway_is_an_outage_but_is_not_removed():
     with shop(DB) as (c, user, hook):
         lose_the_gateway(c)
         wait(lambda: re.search(NO_GATEWAY, str(hook.texts())), "a message names the site", every=0.2)
-        nodes = c.ask("GET", "/muster/nodes", headers={**basic("ops", "secret"), "User-Agent": "muster/0.3.0"})[2]["nodes"]
-        check([n["status"] for n in nodes if n["hostname"] == "host2"] == ["unwell"], "an older command does not take the host for dead", nodes)
         with user.terminal("node", "remove", "host2", "--yes", columns=200) as t:
             t.expect("may only be stalled")
             c.processes[2].popen.send_signal(signal.SIGCONT)

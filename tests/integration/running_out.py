@@ -192,7 +192,6 @@ def the_leader_makes_the_problems_of_jobs_and_services():
             wait_for(c, text)
             wait(lambda: text in str(hook.texts()), f"an alert says '{text}'")
         check(json.loads(muster(c, "status", "--json"))["problems"] == problems(c, ""), "the command adds nothing")
-        check(all(problems(c, text, headers={"User-Agent": "muster/0.3.0"}) == [] for text in shared), "an older command does not get what it adds by itself")
         muster(c, "job", "stop", "large")
         wait(lambda: "job large has failed. A user has stopped it." in str(hook.texts()), "the alert tells a stop from a crash")
         set_clock(0)

@@ -76,11 +76,10 @@ def the_table_has_the_options_of_a_site(c, host):
         {**route, "prefers_https": True}, {"kind": "public", "port": 81, **limits}, {**route, "path": "/admin", "strip": True, **limits},
         {**route, "host": "www.a.test", "redirect_to": "a.test"}] and ports[1]["http2"] and ports[2]["proxy"], "the doors have all members", ports)
     problems = str(c.get("/muster/services?app=/site"))
-    check("gate is too old" in problems and "around allowFrom" in problems, "the user is told", problems)
+    check("around allowFrom" in problems, "the user is told", problems)
     c.accepted("POST", "/v2/apps", {"id": "/locked", "cmd": "true", "instances": 0, "expose": [{"host": "b.test", "basicAuth": {"user": "a", "password": "b"}}]})
     door, = (d for d in wait(lambda: host.table.get("/locked"), "a site with a password is in the table")["ports"][0]["doors"] if "host" in d)
     check(door["credentials"].startswith("a/") and door["prefers_https"], "the door has the credentials", door)
-    check("gate cannot check passwords" in str(c.get("/muster/services?app=/locked")), "the user is told of that gateway")
     c.wait_quiet()
     c.accepted("DELETE", "/v2/apps/locked")
     c.accepted("DELETE", "/v2/apps/site")

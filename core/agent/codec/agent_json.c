@@ -7,12 +7,9 @@
 #include "codec/task_json.h"
 #include "codec/volume_json.h"
 
-/* Return the type number that is written to the journal. The first version of the journal
- * has no record types after AGENT_REC_EPOCH, and an agent of that version refuses a
- * journal with an unknown type. Such an old agent must still be able to read the journal,
- * so every later type is written as an ACK without `uuid`. The old agent ignores this
- * ACK, because it matches no status update. The decoder recognizes the real type by a
- * member that only this type has, such as `checks` for AGENT_REC_CHECKS. */
+/* Return the type number that is written to the journal. The format gives every type
+ * after AGENT_REC_EPOCH the number of an ACK, without `uuid`. The decoder recognizes the
+ * real type by a field that only this type has, such as `checks` for AGENT_REC_CHECKS. */
 static uint32_t written_type(const struct agent_record *r)
 {
     return r->type > AGENT_REC_EPOCH ? AGENT_REC_ACK : r->type;
@@ -20,7 +17,7 @@ static uint32_t written_type(const struct agent_record *r)
 
 /* Write the members of OPERATION and OPERATION_ACK records. Both are written with the
  * type ACK (see written_type()). The uuid of an OPERATION_ACK is stored as `reported` and
- * not as `uuid`, so that an old agent does not take the record for the acknowledgement of
+ * not as `uuid`, which would make it the acknowledgement of
  * a task's status update. */
 static void operation_record_encode(struct mu_jw *w, const struct agent_record *r)
 {
@@ -97,7 +94,7 @@ void agent_record_encode(struct mu_buf *out, const struct agent_record *r)
     struct mu_jw jw, *w = &jw;
     mu_jw_init(w, out);
     mu_jw_object_begin(w);
-    /* Older versions must skip a nested container, so its record poses as an ACK too. */
+    /* The format gives the record of a nested container the type ACK too. */
     bool is_nested = r->kind == AGENT_KIND_NESTED;
     mu_jw_kv_int(w, "rec", is_nested ? AGENT_REC_ACK : written_type(r));
     mu_jw_opt_true(w, "nested", is_nested);

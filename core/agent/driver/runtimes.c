@@ -51,7 +51,7 @@ static uint32_t kinds_of(const struct agent_containerizer *c)
 {
     bool tells = c->ops->kinds != NULL;
     uint32_t kinds = tells ? c->ops->kinds(c->instance) : UINT32_MAX;
-    /* An older master must not take a native host for a host with an engine. */
+    /* A master must not take a native host for a host with an engine. */
     return c->has_engine ? kinds : kinds & ~(uint32_t)MU_RUNS_DOCKER;
 }
 

@@ -264,10 +264,9 @@ static void settle(struct agent *a)
     agent_journal_settle(a);
     agent_disk_settle(a, a->is_removing);
     bool must_tell_totals = reservations_settle(a);
-    bool must_tell_lacks = agent_offers_tell_lacks(a);
+    agent_offers_tell_lacks(a);
     bool must_tell_runtimes = agent_offers_tell_runtimes(a);
-    if (agent_offers_settle(a) || must_tell_totals || must_tell_lacks ||
-        must_tell_runtimes) {
+    if (agent_offers_settle(a) || must_tell_totals || must_tell_runtimes) {
         agent_reconnect(a);
     }
     agent_retirement_settle(a);

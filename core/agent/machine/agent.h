@@ -35,8 +35,7 @@ struct agent_room {
 
 struct agent_config {
     /* agent_create() copies this struct but ignores its id, because the agent's id comes
-     * from the journal or from the master. The agent runs health checks only if the
-     * abilities contain MU_CAN_CHECK. */
+     * from the journal or from the master. */
     struct mu_agent_info info;
     const char *work_dir; /* absolute; sandboxes are below it */
     uint64_t seed;

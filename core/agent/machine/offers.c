@@ -44,22 +44,17 @@ bool agent_offers_settle(struct agent *a)
 
 void agent_offers_set_lacks(struct agent *a, uint32_t lacks)
 {
-    a->changed_lacks |= a->lacks ^ lacks;
+    a->has_new_lacks |= a->lacks != lacks;
     a->info.abilities ^= a->lacks ^ lacks;
     a->lacks = lacks;
 }
 
-bool agent_offers_tell_lacks(struct agent *a)
+void agent_offers_tell_lacks(struct agent *a)
 {
-    if (a->changed_lacks == 0 || !a->master.is_registered) {
-        return false;
+    if (a->has_new_lacks && a->master.is_registered) {
+        a->has_new_lacks = false;
+        agent_emit_send(a, MU_MSG_PONG)->abilities = a->info.abilities;
     }
-    bool has_gained = (a->changed_lacks & ~a->lacks) != 0;
-    a->changed_lacks = 0;
-    agent_emit_send(a, MU_MSG_PONG)->abilities = a->info.abilities;
-    /* An older master puts the abilities of the registration into all offers. A scheduler
-     * in another process would go on to refuse these offers. */
-    return has_gained && (a->master.abilities & MU_CAN_FOLLOW) == 0;
 }
 
 void agent_offers_set_runtimes(struct agent *a, uint32_t runtimes)

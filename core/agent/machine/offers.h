@@ -19,8 +19,8 @@ const char *agent_unwell(const struct agent *a);
 bool agent_offers_settle(struct agent *a);
 /* Note which kinds of tasks the containerizers cannot start now (MU_LACKS_...). */
 void agent_offers_set_lacks(struct agent *a, uint32_t lacks);
-/* Tell the master of a change. Returns true if the agent must register again for that. */
-bool agent_offers_tell_lacks(struct agent *a);
+/* Tell the master of a change. */
+void agent_offers_tell_lacks(struct agent *a);
 /* Note how the containerizers run tasks now (enum mu_runtimes). */
 void agent_offers_set_runtimes(struct agent *a, uint32_t runtimes);
 /* Returns true if the agent must register again, so that the master stores them. */

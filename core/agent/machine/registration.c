@@ -254,7 +254,6 @@ void agent_on_registered(struct agent *a, const struct mu_msg *m)
     a->master.is_registered = a->master.was_registered = true;
     a->master.register_at_ms = MU_NEVER_MS;
     a->master.silence_ms = m->heartbeat_ms;
-    a->master.abilities = m->abilities;
     agent_master_heard(a);
     if (m->type == MU_MSG_REGISTERED) {
         a->master.registered_wall_ms = a->now.wall_ms;

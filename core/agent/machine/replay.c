@@ -92,7 +92,7 @@ static void replay_update(struct agent *a, struct task *t, const struct agent_re
 {
     const struct mu_task_status *s = &r->status;
     agent_update_replay(a, t, s, r->data, r->data_len);
-    if (r->context.pid != 0) { /* the records of older versions have no context */
+    if (r->context.pid != 0) { /* the context is optional */
         t->context = r->context;
     }
     if (t->terminal) {
@@ -189,7 +189,7 @@ void agent_replay(struct agent *a, const struct agent_record *r)
         a->master.epoch = r->epoch;
         break;
     case AGENT_REC_CHECKS:
-        if (t != NULL && (a->info.abilities & MU_CAN_CHECK) != 0) {
+        if (t != NULL) {
             checks_set(&t->checks, &r->checks);
             t->has_own_checks = true;
         }

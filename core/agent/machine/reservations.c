@@ -161,8 +161,7 @@ static int apply(struct agent *a, const struct mu_operation *o, struct mu_error 
 
 static void report(struct agent *a, struct open_operation *o)
 {
-    /* Masters of older versions close the link when they receive OPERATION_STATUS. */
-    if (!a->master.is_registered || (a->master.abilities & MU_CAN_RESERVE) == 0) {
+    if (!a->master.is_registered) {
         o->retry_at_ms = MU_NEVER_MS;
         return;
     }

@@ -4,7 +4,7 @@
  * - ASKING: the agent refuses tasks, and tells each leader of the shutdown. The leader
  *   confirms, withdraws the tasks from the traffic, and kills them.
  * - WARNING: no leader has confirmed, or tasks are left after its time. The agent reports
- *   TASK_KILLING, at which an older leader withdraws a task, and delays the signals.
+ *   TASK_KILLING, at which a leader withdraws a task, and delays the signals.
  * - STOPPING: the tasks get their signals and grace periods.
  * - REPORTING: no container is left. The frameworks acknowledge the ends of the tasks. */
 #ifndef MU_AGENT_MACHINE_SHUTDOWN_H

@@ -321,7 +321,6 @@ struct master_link {
     uint64_t register_at_ms; /* MU_NEVER_MS: not planned */
     uint64_t silence_ms;     /* how long the master may be silent */
     uint64_t silence_at_ms;  /* connect again if no message arrives by this time */
-    uint32_t abilities;      /* of the master */
     /* The epoch of the newest known leader, and the time of its last message. */
     uint64_t epoch, epoch_heard_ms;
     /* How many leaders with older epochs the agent has rejected in a row, and the epoch
@@ -383,7 +382,7 @@ struct agent {
     bool is_withdrawn;       /* the agent offers no resources */
     uint64_t withdraw_at_ms; /* when is_withdrawn changes; MU_NEVER_MS: not planned */
     uint32_t lacks;          /* the bits MU_LACKS_... that are in info.abilities */
-    uint32_t changed_lacks;  /* those that the master may not know */
+    bool has_new_lacks;      /* the master may not know them */
     bool has_new_runtimes;   /* the last registration had others than info.runtimes */
 
     struct drain drain;

@@ -277,9 +277,7 @@ struct task *agent_task_add(struct agent *a,
     t->checks.owner = t;
     /* A custom executor runs the checks of its tasks itself. The agent only keeps their
      * results. */
-    if ((a->info.abilities & MU_CAN_CHECK) != 0) {
-        checks_set(&t->checks, &info->checks);
-    }
+    checks_set(&t->checks, &info->checks);
     char key[AGENT_KEY_MAX];
     agent_task_key(&t->framework.id, &info->id, key);
     mu_omap_put(&a->tasks, key, t);

@@ -52,13 +52,6 @@ static int resources_fit(const struct agent *a,
     return rc;
 }
 
-/* An older master would let the user "0" pass a rule that forbids "root". */
-static bool is_unjudged(const struct agent *a, const struct mu_command *c)
-{
-    return (a->master.abilities & MU_CAN_JUDGE_IDS) == 0 && c->user != NULL &&
-           mu_parse_user_has_ids(c->user);
-}
-
 /* Return the reason why the agent cannot accept the tasks, or NULL if it can. */
 static const char *refusal(const struct agent *a,
                            const struct mu_msg *m,
@@ -72,13 +65,6 @@ static const char *refusal(const struct agent *a,
         if (agent_task_find(a, &m->frameworks[0].id, &m->tasks[i]->id) != NULL) {
             return "the task that had this id before has ended, and its container is "
                    "still being removed";
-        }
-        const struct mu_executor_info *e = m->tasks[i]->executor;
-        if (is_unjudged(a, &m->tasks[i]->command) ||
-            (e != NULL && is_unjudged(a, &e->command))) {
-            return "the task's user is a number or has a group, and the master is too "
-                   "old "
-                   "to check such a user. Upgrade the masters, or name the user";
         }
         if (m->tasks[i]->externals.count > 0 &&
             (a->info.abilities & MU_CAN_ATTACH) == 0) {

@@ -524,8 +524,7 @@ void agent_update_tell(struct agent *a,
                        const char *reason,
                        const char *message)
 {
-    if (a->master.is_registered && (a->master.abilities & MU_CAN_CHECK) != 0 &&
-        t->state == MU_TASK_RUNNING) {
+    if (a->master.is_registered && t->state == MU_TASK_RUNNING) {
         struct mu_task_status s = {0};
         fill_task_status(a, t, &s, MU_TASK_RUNNING, reason, message);
         (void)send_status(a, t, &s);
@@ -537,8 +536,7 @@ void agent_update_tell_progress(struct agent *a,
                                 const char *message,
                                 uint64_t next_ms)
 {
-    if (a->master.is_registered && (a->master.abilities & MU_CAN_PROGRESS) != 0 &&
-        t->state == MU_TASK_STARTING) {
+    if (a->master.is_registered && t->state == MU_TASK_STARTING) {
         struct mu_task_status s = {0};
         fill_task_status(a, t, &s, MU_TASK_STARTING, NULL, message);
         send_status(a, t, &s)->heartbeat_ms = next_ms;

@@ -94,18 +94,11 @@ int channels_connect(struct channels *c,
                      struct mu_stream **out,
                      struct mu_error *err)
 {
-    uint32_t abilities = 0;
+    uint32_t abilities;
     uint64_t link = master_agent_link(c->cfg.machine, agent_id, &abilities);
     if (link == 0) {
         return mu_fail(err, MU_E_NOT_FOUND,
                        "agent '%.64s' is not connected to this master", agent_id);
-    }
-    /* An older agent would close its link when it reads OPEN_CHANNEL. */
-    if ((abilities & MU_CAN_CHANNEL) == 0) {
-        return mu_fail(err, MU_E_UNSUPPORTED,
-                       "agent %s has an older version, which masters cannot connect to: "
-                       "upgrade it",
-                       agent_id);
     }
     struct user_channel *u = MU_NEW(struct user_channel);
     u->owner = c;

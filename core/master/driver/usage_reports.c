@@ -99,7 +99,7 @@ static const struct report *want(struct usage_reports *u, const char *id, uint64
         forget(u, id); /* the agent is lost, or its tasks may have changed */
         report = NULL;
     }
-    /* An older agent would close its link when it reads WANT_USAGE. */
+    /* An agent without the extension `usage` lacks the ability. */
     if (link == 0 || (can & MU_CAN_USAGE) == 0) {
         return NULL;
     }

@@ -98,12 +98,9 @@ static void show_retention(void *arg, const void *data)
     struct query *q = arg;
     const struct mu_agent_row *a = data;
     const struct kept_report *kept = report_of(q, a->id);
-    uint32_t can = 0;
-    bool is_too_old =
-        master_agent_link(q->m, a->id, &can) != 0 && (can & MU_CAN_RESTORE) == 0;
-    if (kept != NULL || is_too_old) {
-        const struct mu_retention_row row = {a->id, is_too_old,
-                                             kept != NULL ? kept->retention_ms : 0};
+    if (kept != NULL) {
+        const struct mu_retention_row row = {.agent_id = a->id,
+                                             .retention_ms = kept->retention_ms};
         q->cb(q->arg, &row);
         q->count++;
     }

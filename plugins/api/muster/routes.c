@@ -163,16 +163,6 @@ static int add_all(struct mst *m,
     return rc;
 }
 
-/* Older versions of the plugin `marathon` register /metrics/prometheus themselves on
- * their port. These versions must still work together with this plugin, so -EEXIST is not
- * an error. */
-static int
-add_metrics_of_master(struct mst *m, const char *listener, struct mu_error *err)
-{
-    int rc = add_all(m, listener, &metrics_of_master, 1, err);
-    return rc == -EEXIST ? 0 : rc;
-}
-
 int mst_routes_add(struct mst *m, struct mu_error *err)
 {
     int rc = 0;
@@ -180,13 +170,13 @@ int mst_routes_add(struct mst *m, struct mu_error *err)
      * to the port that served it. So both ports get these endpoints. An app scheduler
      * without a master has only the Marathon port. */
     if ((m->roles & MU_ROLE_MASTER) != 0) {
-        rc = add_metrics_of_master(m, "master", err);
+        rc = add_all(m, "master", &metrics_of_master, 1, err);
         rc = rc < 0 ? rc : add_all(m, "master", &directions, 1, err);
         rc = rc < 0 ? rc : add_all(m, "master", &own_plugins, 1, err);
         rc = rc < 0 ? rc : add_all(m, "master", of_master, PLUG_COUNT_OF(of_master), err);
     }
     if (rc == 0 && (m->roles & MU_ROLE_SCHEDULER) != 0) {
-        rc = add_metrics_of_master(m, "marathon", err);
+        rc = add_all(m, "marathon", &metrics_of_master, 1, err);
         rc = rc < 0 ? rc
                     : add_all(m, "marathon", of_master, PLUG_COUNT_OF(of_master), err);
     }

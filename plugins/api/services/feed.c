@@ -614,10 +614,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
                         "its agent without --gateway, or join it with another token.");
         (void)mu_map_add(&p->problems, "no-gateway", problem);
     }
-    p->takes_sites = line->takes_sites;
     p->spares_ipv6 = line->spares_ipv6;
-    p->checks_roles = line->checks_roles;
-    p->checks_passwords = line->checks_passwords;
     p->groups = plug_strdup(line->text);
     p->gateway_ip = plug_strdup(line->gateway_ip);
     p->http_port = line->http_port;

@@ -34,7 +34,7 @@ struct gateway {
     char *name, *address; /* address: what a client types */
     char *groups;
     uint16_t http_port, https_port;
-    bool carries_udp, knows_sites, checks_passwords;
+    bool carries_udp;
 };
 
 /* The instances of the service that is being written. */
@@ -66,8 +66,6 @@ struct report {
     bool is_brief, wants_problems, wants_domains; /* ?view= */
     size_t host_count, hosts_written;
     bool has_names;         /* some host has */
-    bool has_older_names;   /* such a host does not know sites */
-    char *blind_host;       /* one that knows no role checks, or NULL */
     struct mu_map problems; /* a service's id -> struct mu_pairs: host and text */
     /* Not NULL: the problems go to this reader, and nothing is written. */
     const struct mu_problem_reader *reader;
@@ -149,8 +147,7 @@ static void note_gateway(struct report *r, const struct svl_peer *p)
     r->gateways[r->gateway_count++] = (struct gateway){
         plug_strdup(name),      plug_strdup(has_ip ? p->gateway_ip : name),
         plug_strdup(p->groups), p->http_port,
-        p->https_port,          carries_udp,
-        p->takes_sites,         p->checks_passwords};
+        p->https_port,          carries_udp};
 }
 
 /* Return whether the host has a problem of its own. */
@@ -278,10 +275,6 @@ static void visit_hosts(struct report *r, host_cb visit)
         const struct svl_peer *p = e->value;
         visit(r, e->key, p);
         r->has_names = r->has_names || p->has_names;
-        r->has_older_names |= p->has_names && !p->takes_sites;
-        if (!p->checks_roles) {
-            mu_text_set(&r->blind_host, host_name(r, e->key));
-        }
         if (p->is_gateway) {
             note_gateway(r, p);
         }
@@ -392,50 +385,6 @@ static const struct svc_door *unserved_door(const struct report *r, const char *
     return NULL;
 }
 
-/* Name a host that is too old for the service's `expose`, or return NULL. */
-static const char *outdated_host(const struct report *r, const char *id)
-{
-    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
-    bool is_site = false, sends_proxy = false;
-    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
-        const struct svc_port *p = &s->ports[i];
-        sends_proxy |= p->sends_proxy;
-        for (size_t k = 0; k < p->door_count; k++) {
-            const struct svc_door *d = &p->doors[k];
-            is_site |=
-                d->kind != SVC_INNER &&
-                (p->sends_proxy || p->is_http2 || d->prefers_https || d->strips_path ||
-                 d->redirect_to != NULL || d->timeout_s != 0 || d->allowed.count > 0);
-        }
-    }
-    for (size_t i = 0; is_site && i < r->gateway_count; i++) {
-        if (!r->gateways[i].knows_sites) {
-            return r->gateways[i].name;
-        }
-    }
-    return sends_proxy && r->has_older_names ? "a host with --services" : NULL;
-}
-
-/* Return a sentence, or NULL. The caller frees it. */
-static char *password_problem(const struct report *r, const char *id)
-{
-    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
-    bool has_password = false;
-    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
-        for (size_t k = 0; k < s->ports[i].door_count; k++) {
-            has_password |= s->ports[i].doors[k].credentials != NULL;
-        }
-    }
-    for (size_t i = 0; has_password && i < r->gateway_count; i++) {
-        if (!r->gateways[i].checks_passwords) {
-            return plug_format("The gateway %s cannot check passwords, so it keeps "
-                               "domains with basicAuth closed. Upgrade it.",
-                               r->gateways[i].name);
-        }
-    }
-    return NULL;
-}
-
 /* Return a sentence, or NULL. The caller frees it. */
 static char *role_problem(const struct report *r, const char *id)
 {
@@ -444,16 +393,7 @@ static char *role_problem(const struct report *r, const char *id)
     if (a == NULL || s == NULL || !svc_has_role_check(s)) {
         return NULL;
     }
-    char *vacancy = svl_roles_vacancy(&r->leader->roles, a, s);
-    if (r->blind_host == NULL) {
-        return vacancy;
-    }
-    char *text = plug_format("The agent of %s is too old for a roleCheck, so that port "
-                             "is closed to the clients there. Upgrade it.%s%s",
-                             r->blind_host, vacancy != NULL ? " " : "",
-                             vacancy != NULL ? vacancy : "");
-    free(vacancy);
-    return text;
+    return svl_roles_vacancy(&r->leader->roles, a, s);
 }
 
 static bool lacks_udp_gateway(const struct report *r, const char *id)
@@ -826,19 +766,6 @@ static void write_problems(struct report *r,
         free(text);
         free(door);
     }
-    const char *outdated = outdated_host(r, id);
-    if (outdated != NULL) {
-        mu_auto_free char *text =
-            plug_format("The agent of %s is too old for this expose. It keeps addresses "
-                        "with allowFrom, stripPath, redirectFrom, proxyProtocol or http2 "
-                        "closed, and ignores https and timeoutSeconds. Upgrade it.",
-                        outdated);
-        write_problem(r, text, NULL);
-    }
-    mu_auto_free char *of_password = password_problem(r, id);
-    if (of_password != NULL) {
-        write_problem(r, of_password, NULL);
-    }
     mu_auto_free char *of_role = role_problem(r, id);
     if (of_role != NULL) {
         write_problem(r, of_role, NULL);
@@ -1010,7 +937,7 @@ static void select_service(struct report *r, const char *id, bool has_own_proble
         ((r->ids.count < BRIEF_PROBLEMS || r->reader != NULL) &&
          ((has_own_problem && tells_of_definitions(r)) ||
           mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
-          of_role != NULL || lacks_udp_gateway(r, id) || outdated_host(r, id) != NULL))) {
+          of_role != NULL || lacks_udp_gateway(r, id)))) {
         mu_strings_add(&r->ids, id);
     }
 }
@@ -1055,7 +982,6 @@ static void release_report(struct report *r)
         free(r->gateways[i].groups);
     }
     free(r->gateways);
-    free(r->blind_host);
     free(r->lost_gateway.host);
     free(r->listing.wait);
     free(r->listing.next_id);

@@ -165,7 +165,7 @@ void svl_sites_each_gateway(const struct svl_catalog *c,
         struct plug_gateway g = {
             .hostname = a != NULL && a->hostname != NULL ? a->hostname : p->agent_id,
             .http_port = p->http_port,
-            .why_not = p->takes_sites ? closed : "its agent is too old. Upgrade it"};
+            .why_not = closed};
         if (n != NULL && s != NULL) {
             g.answers_challenges =
                 n->thumbprint != NULL && plug_same_text(n->thumbprint, s->thumbprint);

@@ -46,15 +46,6 @@ const char *al_team_obstacle(const struct alerts *a,
                  "another group.";
 }
 
-/* Such a master would send to any address. */
-static void note_older_master(void *has_older, const void *row)
-{
-    const struct mu_member_row *listed = row;
-    const char *version = listed->member->version;
-    *(bool *)has_older |= listed->state != MU_MEMBER_AWAY && version != NULL &&
-                          version[0] != '\0' && strverscmp(version, "0.4.0") < 0;
-}
-
 const char *al_team_put_obstacle(const struct alerts *a,
                                  const char *principal,
                                  const struct al_receiver *r,
@@ -65,12 +56,6 @@ const char *al_team_put_obstacle(const struct alerts *a,
     }
     if (!al_may_with_apps(a, principal, MU_ACTION_CHANGE_APPS, apps)) {
         return "Your role gets only the alerts of its own groups. Name them with --apps.";
-    }
-    bool has_older = false;
-    if (a->core->query(a->core, MU_Q_MASTERS, NULL, note_older_master, &has_older) < 0 ||
-        has_older) {
-        return "Until all masters have version 0.4.0, only an administrator may add a "
-               "receiver.";
     }
     if (r->name != NULL) {
         return al_team_obstacle(a, principal, r);

@@ -253,8 +253,7 @@ static enum work_kind kind_of_order(const json_t *order)
     if (strcmp(step, "place") == 0) {
         return WORK_PLACE;
     }
-    /* A leader of version 0.4.0 names no step. */
-    return json_object_get(order, "wishes") != NULL ? WORK_FOLLOW : WORK_KEEP;
+    return strcmp(step, "follow") == 0 ? WORK_FOLLOW : WORK_KEEP;
 }
 
 static void

@@ -8,7 +8,7 @@
 
 /* The route of an agent for the leader's orders. */
 #define FLD_ORDER_PATH "/muster/folder-orders"
-/* The same for a stage. Version 0.4.0 would take an unknown order above for "keep". */
+/* The same for a stage. */
 #define FLD_STAGE_PATH "/muster/folder-stages"
 
 json_t *fld_labels_encode(const struct mu_pairs *labels);

@@ -11,8 +11,7 @@
 #include "rights/viewer.h"
 #include "rights/walls.h"
 
-#define UNABLE_AGENT "the agent is older than 0.4.0, or has --no-folders"
-#define UNABLE_TO_STAGE "the agent is older than 0.5.0, or has --no-folders"
+#define UNABLE_AGENT "the agent has --no-folders"
 
 enum {
     LOOK_MS = 250,
@@ -165,7 +164,7 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     const char *reason = plug_text(answer, "reason");
     bool is_done = json_is_true(json_object_get(answer, "ok"));
     bool is_unable = strcmp(reason, UNABLE_AGENT) == 0 ||
-                     strcmp(reason, UNABLE_TO_STAGE) == 0 ||
+                     strcmp(reason, UNABLE_AGENT) == 0 ||
                      json_is_true(json_object_get(answer, "too_large"));
     o->is_answered = true;
     if (is_done ? o->step != STEP_PLACE : is_unable && o->step == STEP_FOLLOW) {
@@ -204,7 +203,7 @@ static bool send_order(struct fld_order *o, json_t *body)
                                SILENCE_MS};
     if (folder_steps[o->step].is_for_stage) {
         order.path = FLD_STAGE_PATH;
-        order.unsupported = UNABLE_TO_STAGE;
+        order.unsupported = UNABLE_AGENT;
     }
     json_object_set_new(body, "step", json_string(folder_steps[o->step].name));
     json_object_set_new(body, "volume", json_string(o->volume_id));

@@ -72,9 +72,7 @@ const char *idn_revocation(const struct idn_book *b, const char *principal)
 
 /* ---- registrations ---- */
 
-static bool is_closed_to_shared(const struct idn_book *b,
-                                const struct idn_record *r,
-                                const struct idn_place *p)
+static bool is_closed_to_shared(const struct idn_record *r, const struct idn_place *p)
 {
     return p != NULL && (p->is_proven || r->is_revoked);
 }
@@ -82,7 +80,7 @@ static bool is_closed_to_shared(const struct idn_book *b,
 static bool may_share(const struct idn_world *w, const struct plug_agent_claim *c)
 {
     const struct idn_record *owner = mu_map_get(&w->book->owners, c->agent_id);
-    if (is_closed_to_shared(w->book, owner, idn_place_of(owner, c->agent_id))) {
+    if (is_closed_to_shared(owner, idn_place_of(owner, c->agent_id))) {
         return false;
     }
     if (is_same_name(idn_standing(w, c->agent_id).hostname, c->hostname)) {
@@ -90,7 +88,7 @@ static bool may_share(const struct idn_world *w, const struct plug_agent_claim *
     }
     mu_map_foreach (e, &w->book->owners) {
         const struct idn_place *p = idn_place_of(e->value, e->key);
-        if (is_closed_to_shared(w->book, e->value, p) && p->port == c->port &&
+        if (is_closed_to_shared(e->value, p) && p->port == c->port &&
             is_same_name(p->hostname, c->hostname)) {
             return false;
         }
@@ -214,7 +212,7 @@ bool idn_speaks_for(const struct idn_world *w,
         return owner != NULL && owner == idn_book_of(w->book, principal);
     }
     return !idn_is_shared(principal) ||
-           !is_closed_to_shared(w->book, owner, idn_place_of(owner, agent_id));
+           !is_closed_to_shared(owner, idn_place_of(owner, agent_id));
 }
 
 bool idn_is_locked_out(const struct idn_world *w, const char *agent_id)

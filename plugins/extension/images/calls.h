@@ -16,7 +16,6 @@
 #define IMG_FOR_AGENTS IMG_PATH "/agents/blobs/"
 #define IMG_FOR_MASTERS IMG_PATH "/masters/blobs/"
 #define IMG_COPY_PATH IMG_PATH "/agents/copy"
-#define IMG_COPIES_SINCE "0.6.0" /* agents ask for a copy */
 /* A header of the answers with a piece: the addresses of the other masters, with blanks.
  */
 #define IMG_OTHERS "Muster-Masters"

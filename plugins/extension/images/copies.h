@@ -3,7 +3,7 @@
  * The leader has the list of wanted blobs. It asks each standby for its files, and names
  * the list's serial number. If the number is new, the standby asks the leader for the
  * list. So a master believes only the answers of masters that it has called itself. Both
- * texts have a first line, and then "HEX SIZE" for each blob. Since 0.4.0, a standby
+ * texts have a first line, and then "HEX SIZE" for each blob. A standby
  * ends with "room BYTES", the capacity of its disk. */
 #ifndef IMAGES_COPIES_H
 #define IMAGES_COPIES_H

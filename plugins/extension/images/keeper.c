@@ -59,7 +59,6 @@ void img_keeper_clear(struct img_keeper *k)
     }
     mu_map_release(&k->by_claim);
     mu_strings_release(&k->platforms);
-    free(mu_steal(&k->old_host));
 }
 
 /* ---- which images are in use ---- */
@@ -125,16 +124,6 @@ static void survey_job(void *arg, const struct mu_job_row *row)
     note_definition(arg, row->path, row->is_once ? NULL : row->task);
 }
 
-static void survey_agent(void *arg, const void *data)
-{
-    struct img_keeper *k = arg;
-    const struct mu_agent_row *row = data;
-    if (row->connected && k->old_host == NULL && row->version != NULL &&
-        strverscmp(row->version, IMG_COPIES_SINCE) < 0) {
-        k->old_host = plug_strdup(row->hostname);
-    }
-}
-
 static int survey_definitions(struct survey *s)
 {
     const struct img_env *env = s->k->records->env;
@@ -161,9 +150,6 @@ static void survey(struct img_keeper *k)
         rc = survey_definitions(&s);
         mu_strings_release(&k->platforms);
         img_list_platforms(env, &k->platforms);
-        free(mu_steal(&k->old_host));
-        (void)env->core->query(env->core, MU_Q_AGENTS, NULL, survey_agent,
-                               k); /* or none */
     }
     mu_map_foreach_safe (e, &k->by_claim) {
         if (rc >= 0 && !((struct kept *)e->value)->is_used) {
@@ -231,8 +217,7 @@ static struct img_keep_facts facts_of(const struct kept *one, const char **out_p
                                .is_under_way = one->attempt != NULL,
                                .has_failed = one->failure != NULL,
                                .is_due = now_at(one->k) >= one->due_ms,
-                               .has_new_login = one->login_ms != one->tried_login_ms,
-                               .has_old_host = one->k->old_host != NULL};
+                               .has_new_login = one->login_ms != one->tried_login_ms};
     *out_platform = find_lacking_platform(one, &f.has_any_copy);
     f.lacks_platform = *out_platform != NULL;
     return f;
@@ -378,10 +363,6 @@ static char *explain_risk(const struct kept *one)
     case IMG_RISK_FAILED:
         return plug_format("the masters have no copy of the image, because %s",
                            one->failure);
-    case IMG_RISK_OLD_HOST:
-        return plug_format("%s needs version " IMG_COPIES_SINCE
-                           " to use the masters' copy of the image",
-                           one->k->old_host);
     }
     return NULL;
 }

@@ -10,7 +10,6 @@ struct img_keeper {
     struct img_records *records;
     struct mu_map by_claim;      /* struct kept; see containers/images/kept.h */
     struct mu_strings platforms; /* of the hosts */
-    char *old_host;              /* an agent that cannot use copies; NULL: none */
     uint64_t survey_due_ms;
 };
 

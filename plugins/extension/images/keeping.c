@@ -20,8 +20,6 @@ struct img_keep_decision img_keep_decide(const struct img_keep_facts *f)
             d.action = IMG_KEEP_DOWNLOAD;
         }
         d.risk = f->has_failed ? IMG_RISK_FAILED : IMG_RISK_PENDING;
-    } else if (f->has_old_host) {
-        d.risk = IMG_RISK_OLD_HOST;
     }
     return d;
 }

@@ -18,7 +18,6 @@ struct img_keep_facts {
     bool is_due;         /* the pause after the last attempt is over */
     bool has_new_login;  /* since the last attempt began */
     bool may_test, may_download; /* other images leave room for that */
-    bool has_old_host;           /* it cannot use a copy */
 };
 
 enum img_keep_action { IMG_KEEP_WAIT, IMG_KEEP_TEST, IMG_KEEP_DOWNLOAD };
@@ -27,7 +26,6 @@ enum img_keep_risk {
     IMG_RISK_NONE,
     IMG_RISK_PENDING,
     IMG_RISK_FAILED,
-    IMG_RISK_OLD_HOST
 };
 
 struct img_keep_decision {

@@ -19,7 +19,7 @@ struct masters_report {
     uint32_t id;
     uint32_t epoch, serial; /* of the roster on its disk */
     bool is_up, follows, votes;
-    bool leads; /* masters before 0.5.0 do not say */
+    bool leads;
     char version[128];
 };
 

@@ -10,7 +10,6 @@
 #include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "kit/json_members.h"
-#include "peers/older/masters.h"
 #include "ports.h"
 #include "survey.h"
 #include "views/version_member.h"
@@ -159,19 +158,6 @@ check_images(const struct masters *m, const struct roster *next, struct mu_error
     return 1;
 }
 
-/* An older master would drop the field from its copy of the roster. */
-static int plan_client_address(const struct masters *m,
-                               const struct mu_http_request *req,
-                               struct roster *out_next,
-                               struct mu_error *err)
-{
-    if (plug_has_older_master(m->core, "0.6.0")) {
-        return mu_fail(err, MU_E_CONFLICT,
-                       "an address for clients needs version 0.6.0 on all masters");
-    }
-    return masters_decode_client_address(req, &m->roster, out_next, err);
-}
-
 /* Return true if the request has its answer. */
 static bool try_change(struct masters *m, struct mu_http_exchange *x)
 {
@@ -186,7 +172,7 @@ static bool try_change(struct masters *m, struct mu_http_exchange *x)
     if (is_admission) {
         status = masters_decode_admission(req, &f, &next, &admitted.id, &err);
     } else if (strcmp(req->method, "PUT") == 0) {
-        status = plan_client_address(m, req, &next, &err);
+        status = masters_decode_client_address(req, &m->roster, &next, &err);
     } else {
         status = membership_remove(&f, req->params[0], &next, &err);
     }

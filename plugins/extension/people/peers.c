@@ -40,8 +40,7 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
         q->cb(q->arg, status, text);
     } else if (a->status == 403 || a->status == 404 || a->status == 409) {
         q->cb(q->arg, MU_E_UNSUPPORTED,
-              "is of an older version, or has other flags for signing in. Upgrade all "
-              "masters, and give them the same flags");
+              "has other flags for signing in. Give all masters the same flags");
     } else {
         q->cb(q->arg, MU_E_UNAVAILABLE,
               a->status < 0 ? a->error_text : mu_http_status_text(a->status));
@@ -84,14 +83,13 @@ void ppl_ask_leader(struct people *p, json_t *question, mu_session_cb cb, void *
     ask(p, NULL, question, cb, arg);
 }
 
-/* ---- older masters ---- */
+/* ---- masters without this plugin ---- */
 
 struct probe {
     struct ppl_call *c;
     mu_cb cb;
     char *address;
     char id[64], name[300];
-    bool is_new_enough;
 };
 
 static bool must_ask_master(const struct people *p, const char *id)
@@ -111,7 +109,6 @@ static void on_member(void *arg, const void *row)
     }
     (void)snprintf(probe->id, sizeof(probe->id), "%s", m->id);
     (void)snprintf(probe->name, sizeof(probe->name), "%s:%u", m->hostname, m->port);
-    probe->is_new_enough = m->version != NULL && strverscmp(m->version, "0.3.0") >= 0;
     probe->address =
         must_ask_master(probe->c->p, probe->id) ? plug_master_address(m) : NULL;
 }
@@ -127,7 +124,7 @@ static void on_probed(void *arg, int status, const char *text)
         ppl_answer_no(probe->c, 409,
                       "Users and tokens need all masters. The master %s %s.", probe->name,
                       text);
-    } else if (probe->is_new_enough && probe->c->p->is_running) {
+    } else if (probe->c->p->is_running) {
         /* The election lists a dead master for some seconds more. It counts as one that
          * is away, and nobody asks those. */
         const struct mu_host *host = probe->c->p->host;

@@ -214,7 +214,7 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
         }
         s->has_warned = true;
     } else if (answer->status > 0 && answer->status < 500) {
-        /* A leader before 0.6.0 does not know the route, and never will. */
+        /* A leader without this plugin does not know the route, and never will. */
         s->is_settled = true;
         if (answer->status == 200 && strcmp(answer->body, s->cfg.registry->name) == 0) {
             s->cfg.in_use(s->cfg.arg);
@@ -273,7 +273,7 @@ static void on_tick(void *arg)
     if (view.leader_id[0] != '\0') {
         send_report(s, &view);
     }
-    /* An older master sends no report and gives no answer. But if this master's registry
+    /* A master without this plugin sends no report. But if this master's registry
      * is not shared, it is enough to know that another master exists. */
     const char *other = view.is_leading ? view.standby_address : view.leader_address;
     if (other[0] != '\0') {

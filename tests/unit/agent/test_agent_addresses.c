@@ -24,7 +24,6 @@ static int setup(void **state)
     (void)state;
     world_init(&w);
     w.more_abilities = MU_CAN_V0;
-    w.master_abilities |= MU_CAN_V0;
     world_boot(&w);
     world_settle(&w);
     return 0;
@@ -255,15 +254,6 @@ static void executor_messages_go_to_the_schedulers_current_address(void **state)
     assert_string_equal(way_of_a_message(), FIRST);
 }
 
-static void executor_messages_go_through_a_master_that_lacks_v0_support(void **state)
-{
-    (void)state;
-    start_with_a_task();
-    w.master_abilities &= ~(uint32_t)MU_CAN_V0;
-    restart();
-    assert_string_equal(way_of_a_message(), "master");
-}
-
 static void a_reregistration_contains_the_schedulers_address(void **state)
 {
     (void)state;
@@ -292,7 +282,6 @@ int main(void)
         TEST(a_dropped_task_is_killed_if_its_executor_reports_it_as_running),
         TEST(a_task_group_fails_with_a_reason),
         TEST(executor_messages_go_to_the_schedulers_current_address),
-        TEST(executor_messages_go_through_a_master_that_lacks_v0_support),
         TEST(a_reregistration_contains_the_schedulers_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -68,7 +68,6 @@ static void boot(void)
     world_init(&w);
     w.attach = run_program;
     w.more_abilities = MU_CAN_ATTACH;
-    w.master_abilities = MU_ABILITIES;
     world_boot(&w);
     world_settle(&w);
 }

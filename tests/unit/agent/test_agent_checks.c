@@ -111,22 +111,6 @@ static void a_readiness_check_is_reported_and_stops_when_it_succeeds(void **stat
     assert_int_equal(w.probes.count, 0);
 }
 
-static void
-a_master_without_support_for_checks_gets_only_updates_with_a_uuid(void **state)
-{
-    (void)state;
-    w.master_abilities = 0;
-    world_dial(&w);
-    world_pass(&w, 1000);
-    (void)add_check(MU_CHECK_HEALTH);
-    world_run(&w, "t", SMALL);
-    attempt(&bad);
-    assert_false(last()->statuses[0].healthy);
-    size_t told = world_count_sent(&w, MU_MSG_STATUS_UPDATE);
-    attempt(&bad);
-    assert_int_equal(world_count_sent(&w, MU_MSG_STATUS_UPDATE), told);
-}
-
 static void a_check_without_a_delay_is_tried_early_and_in_silence(void **state)
 {
     (void)state;
@@ -433,7 +417,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_health_change_has_a_uuid_and_further_failures_are_sent_without_one),
         T(a_readiness_check_is_reported_and_stops_when_it_succeeds),
-        T(a_master_without_support_for_checks_gets_only_updates_with_a_uuid),
         T(a_check_without_a_delay_is_tried_early_and_in_silence),
         T(checks_end_with_the_kill),
         T(checks_end_with_the_task),

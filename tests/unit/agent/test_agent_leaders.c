@@ -140,29 +140,6 @@ static void a_restarted_agent_knows_the_newest_leader(void **state)
     assert_int_equal(w.reconnects, 2);
 }
 
-static void a_user_that_is_a_number_needs_a_master_that_checks_numbers(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *task, *user;
-        uint32_t master;
-        bool runs;
-    } cases[] = {{"a", "0", 0, false},
-                 {"b", "web:0", 0, false},
-                 {"c", "web", 0, true},
-                 {"d", "0", MU_CAN_JUDGE_IDS, true}};
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        w.master_abilities = MU_CAN_CHECK | cases[i].master;
-        dial(5);
-        struct mu_task_info *t = world_task(cases[i].task, SMALL);
-        mu_text_set(&t->command.user, cases[i].user);
-        world_run_tasks(&w, &t, 1, 0);
-        mu_task_info_unref(t);
-        world_settle(&w);
-        assert_int_equal(world_container(&w, cases[i].task) != NULL, cases[i].runs);
-    }
-}
-
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -171,7 +148,6 @@ int main(void)
         T(an_older_leader_is_obeyed_when_no_newer_one_is_left),
         T(an_agent_soon_obeys_an_older_leader_that_the_election_names),
         T(an_agent_asks_a_rejected_leader_less_and_less_often),
-        T(a_user_that_is_a_number_needs_a_master_that_checks_numbers),
         T(a_restarted_agent_knows_the_newest_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,6 @@ static int setup(void **state)
 {
     (void)state;
     world_init(&w);
-    w.master_abilities = MU_ABILITIES;
     world_boot(&w);
     world_settle(&w);
     world_dial(&w);
@@ -96,18 +95,6 @@ static void the_progress_of_a_fast_launch_is_not_polled(void **state)
     assert_int_equal(w.looks, 0);
 }
 
-static void older_masters_get_no_progress_reports(void **state)
-{
-    (void)state;
-    const struct mu_msg *last = NULL;
-    w.master_abilities = MU_CAN_CHECK;
-    world_dial(&w);
-    progress_for(60);
-    assert_int_equal(reports(&last), 0);
-    char states[64];
-    assert_string_equal(world_states(&w, "t", states, sizeof(states)), "TASK_STARTING");
-}
-
 /* The scheduler of a new master starts its launch timeout from zero. This timeout may be
  * shorter than the agent's pause between two checks of the launch. */
 static void a_new_master_soon_gets_a_progress_report(void **state)
@@ -155,7 +142,6 @@ int main(void)
         T(each_progress_report_arrives_within_the_announced_interval),
         T(a_launch_without_progress_is_reported_once),
         T(the_progress_of_a_fast_launch_is_not_polled),
-        T(older_masters_get_no_progress_reports),
         T(a_new_master_soon_gets_a_progress_report),
         T(a_restarted_agent_repeats_the_launch_and_reports_progress),
         T(a_kill_cancels_the_download_of_the_task),

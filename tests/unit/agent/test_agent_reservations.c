@@ -23,7 +23,6 @@ static int setup(void **state)
     (void)state;
     world_init(&w);
     w.resources = "cpus:4;mem:4096;disk:1000";
-    w.master_abilities = MU_ABILITIES | MU_CAN_RESERVE;
     world_boot(&w);
     world_settle(&w);
     return 0;
@@ -156,17 +155,6 @@ static void a_finished_operation_is_reported_until_it_is_acknowledged(void **sta
     world_pass(&w, 3600000);
     assert_int_equal(world_count_sent(&w, MU_MSG_OPERATION_STATUS), sent);
     assert_int_equal(registered(RESERVED), 300);
-}
-
-static void an_older_master_gets_no_operation_status_updates(void **state)
-{
-    (void)state;
-    order(1, MU_OPERATION_RESERVE, RESERVED, 300);
-    w.master_abilities = MU_CAN_CHECK;
-    world_crash(&w);
-    world_boot(&w);
-    world_pass(&w, 3600000);
-    assert_int_equal(world_count_sent(&w, MU_MSG_OPERATION_STATUS), 0);
 }
 
 static void a_volume_in_use_is_not_destroyed(void **state)
@@ -516,7 +504,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_volume_survives_a_crash_of_the_agent),
         T(a_finished_operation_is_reported_until_it_is_acknowledged),
-        T(an_older_master_gets_no_operation_status_updates),
         T(a_volume_in_use_is_not_destroyed),
         T(a_borrowed_volume_can_grow_but_is_not_destroyed),
         T(a_task_fails_unless_one_volume_has_the_borrowed_id),

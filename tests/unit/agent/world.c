@@ -71,7 +71,7 @@ static void master_takes(struct world *w, const struct mu_msg *m)
         set(answer.agent_id.s, m->type == MU_MSG_REGISTER ? "m-S0" : m->agent->id.s);
         answer.heartbeat_ms = 75000;
         answer.epoch = w->epoch;
-        answer.abilities = w->master_abilities;
+        answer.abilities = MU_ABILITIES;
         w->registrations++;
         world_message(w, &answer);
     } else if (m->type == MU_MSG_STATUS_UPDATE && w->acknowledges &&
@@ -527,7 +527,6 @@ void world_init(struct world *w)
                         .seed = 7,
                         .has_master = true,
                         .acknowledges = true,
-                        .master_abilities = MU_CAN_CHECK | MU_CAN_EXECUTE,
                         .max_tasks = 10,
                         .gc_delay_ms = 3600000};
 }

@@ -87,7 +87,7 @@ struct world {
     int journal_status, choose_status, prepare_status, launch_status, destroy_status;
     char *role; /* of the framework */
     /* more_abilities are the agent's abilities besides MU_CAN_CHECK. */
-    uint32_t master_abilities, more_abilities;
+    uint32_t more_abilities;
     bool follows_election; /* for the next boot */
     /* The checks and the container of tasks that world_run() starts. */
     struct mu_checks checks;

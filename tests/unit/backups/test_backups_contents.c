@@ -69,7 +69,8 @@ static void each_writable_mount_outside_is_a_gap(void **state)
     }
 }
 
-/* The agent is of 0.3.0, and its list ends after three backups. */
+/* The target keeps three backups, and the agent names those since the last accepted one.
+ */
 static void a_shrunk_backup_stays_a_problem(void **state)
 {
     (void)state;
@@ -92,12 +93,15 @@ static void a_shrunk_backup_stays_a_problem(void **state)
         for (int n = 0; cases[i].shrunk[n] != '\0'; n++) {
             const char id[] = {(char)('a' + n), '\0'};
             int bytes = abs(cases[i].bytes[n]);
+            if (cases[i].bytes[n] < 0) {
+                json_array_clear(list);
+            }
             json_array_insert_new(
                 list, 0,
                 json_pack("{s:s,s:i,s:i}", "id", id, "time", n + 1, "bytes", bytes));
             json_array_remove(list, 3);
-            json_auto_t *upload = json_pack("{s:s,s:i,s:O}", "snapshot", id, "bytes",
-                                            bytes, "snapshots", list);
+            json_auto_t *upload = json_pack("{s:s,s:i,s:O,s:O}", "snapshot", id, "bytes",
+                                            bytes, "peaks", list, "snapshots", list);
             bk_sizes_judge(ledger, upload, cases[i].bytes[n] < 0);
             seen[n] = bk_sizes_have_shrunk(ledger) ? 'S' : '.';
         }

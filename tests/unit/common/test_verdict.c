@@ -7,18 +7,14 @@
 #include "rights/verdict.h"
 
 static struct {
-    uint32_t older_in; /* the view that has an older agent */
     bool is_loading, may_change;
 } world;
 
 static int
 query(const struct mu_core *core, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
-    (void)core, (void)key;
-    cb(arg,
-       &(struct mu_agent_row){.hostname = "far",
-                              .version = type == world.older_in ? "0.3.0" : "0.10.0"});
-    return 1;
+    (void)core, (void)type, (void)key, (void)cb, (void)arg;
+    return 0;
 }
 
 static enum plug_approval find(void *instance, const char *app_id, const char *setting)
@@ -57,17 +53,12 @@ static int verdict_on_mount(const char *id, bool is_job, const char *host_path)
     return status;
 }
 
-static void a_part_of_a_volume_needs_new_agents(void **state)
+static void a_path_may_lead_into_a_volume_but_not_out_of_it(void **state)
 {
     (void)state;
-    static const uint32_t views[] = {MU_Q_APPS, MU_Q_AGENTS, MU_Q_UNREACHABLE_AGENTS};
-    for (size_t i = 0; i < PLUG_COUNT_OF(views); i++) {
-        world.older_in = views[i];
-        assert_int_equal(verdict_on_mount("/shop/db", false, "data/sub"),
-                         i > 0 ? 403 : 0);
-        assert_int_equal(verdict_on_mount("/shop/db", false, "data/."), 0);
-        assert_int_equal(verdict_on_mount("/shop/db", false, "data/../.."), 403);
-    }
+    assert_int_equal(verdict_on_mount("/shop/db", false, "data/sub"), 0);
+    assert_int_equal(verdict_on_mount("/shop/db", false, "data/."), 0);
+    assert_int_equal(verdict_on_mount("/shop/db", false, "data/../.."), 403);
 }
 
 static void an_approval_covers_its_service_and_the_copies_of_it(void **state)
@@ -115,7 +106,7 @@ static void a_group_has_only_its_own_container_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_part_of_a_volume_needs_new_agents),
+        cmocka_unit_test(a_path_may_lead_into_a_volume_but_not_out_of_it),
         cmocka_unit_test(an_approval_covers_its_service_and_the_copies_of_it),
         cmocka_unit_test(a_mount_with_more_members_is_another_setting),
         cmocka_unit_test(a_group_has_only_its_own_container_names),

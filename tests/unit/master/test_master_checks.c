@@ -120,7 +120,7 @@ static void progress_of_a_launch_reaches_the_framework(void **state)
     kit_destroy(&k);
 }
 
-/* ---- agents that were upgraded ---- */
+/* ---- agents that were returned ---- */
 
 static void lead_with_old_task(struct kit *k, uint64_t *out_framework)
 {
@@ -155,24 +155,23 @@ static void set_checks(struct kit *k, uint64_t framework)
     kit_message(k, framework, &msg);
 }
 
-static void checks_are_sent_only_when_the_agent_supports_them(void **state)
+static void checks_reach_an_agent_that_returns_without_them(void **state)
 {
     (void)state;
     struct kit k;
     uint64_t framework;
     lead_with_old_task(&k, &framework);
-    uint64_t old = come_back(&k, 0);
+    (void)come_back(&k, MU_CAN_CHECK);
     set_checks(&k, framework);
-    assert_int_equal(kit_count(&k, old, MU_MSG_SET_CHECKS), 0);
-    uint64_t upgraded = come_back(&k, MU_CAN_CHECK);
-    const struct mu_msg *sent = kit_expect(&k, upgraded, MU_MSG_SET_CHECKS);
+    uint64_t returned = come_back(&k, MU_CAN_CHECK);
+    const struct mu_msg *sent = kit_expect(&k, returned, MU_MSG_SET_CHECKS);
     assert_int_equal(sent->checks.count, 1);
     assert_int_equal(sent->checks.v[0].protocol, MU_CHECK_TCP);
     assert_string_equal(sent->framework_id.s, FW);
     /* An agent that is connected gets the checks at once. */
     kit_forget(&k);
     set_checks(&k, framework);
-    (void)kit_expect(&k, upgraded, MU_MSG_SET_CHECKS);
+    (void)kit_expect(&k, returned, MU_MSG_SET_CHECKS);
     kit_destroy(&k);
 }
 
@@ -214,7 +213,7 @@ int main(void)
         cmocka_unit_test(check_result_without_a_uuid_is_forwarded_and_kept),
         cmocka_unit_test(check_result_of_a_task_that_has_ended_is_dropped),
         cmocka_unit_test(progress_of_a_launch_reaches_the_framework),
-        cmocka_unit_test(checks_are_sent_only_when_the_agent_supports_them),
+        cmocka_unit_test(checks_reach_an_agent_that_returns_without_them),
         cmocka_unit_test(offers_contain_the_abilities_of_the_agent),
         cmocka_unit_test(only_a_connected_agent_has_a_link),
     };

@@ -222,7 +222,7 @@ static void an_agent_is_drained_when_its_last_task_is_acknowledged(void **state)
     assert_string_equal(kill->task_id.s, "t1");
     assert_true(kill->has_grace && kill->grace_ms == 2000);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 0);
-    assert_int_equal(kit_count(&k, s.agent, MU_MSG_DRAIN), 0); /* no MU_CAN_DRAIN */
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_DRAIN), 1);
     assert_string_equal(kit_agent(&k, S0).waiting_for, "1 task of framework fw to end");
     assert_true(kit_agent(&k, S0).names_framework);
     const char *uuid = "eeeeeeee-0000-4000-8000-000000000000";

@@ -155,18 +155,6 @@ static void a_task_cannot_choose_the_role_that_it_is_charged_to(void **state)
     end(&s);
 }
 
-static void an_older_agent_gets_no_task_with_a_time_limit(void **state)
-{
-    (void)state;
-    struct scenery s;
-    begin_with(&s, 0);
-    struct mu_task_info *t = task_info(FW, S0, "t1", "cpus:1;mem:100");
-    t->max_completion_ms = 1000;
-    launch(&s, t);
-    assert_int_equal(kit_status(&s.k, s.link, "t1")->state, MU_TASK_ERROR);
-    end(&s);
-}
-
 /* ---- custom executors ---- */
 
 static void
@@ -290,19 +278,6 @@ static void a_task_with_an_invalid_executor_is_refused(void **state)
     }
 }
 
-static void an_older_agent_gets_no_executor(void **state)
-{
-    (void)state;
-    struct scenery s;
-    begin_with(&s, MU_CAN_CHECK);
-    launch(&s, custom_task("t1"));
-    const struct mu_task_status *u = kit_status(&s.k, s.link, "t1");
-    assert_int_equal(u->state, MU_TASK_ERROR);
-    assert_non_null(strstr(u->message, "cannot run executors of frameworks"));
-    assert_int_equal(kit_count(&s.k, s.agent, MU_MSG_RUN_TASK), 0);
-    end(&s);
-}
-
 static void an_agent_without_a_plugin_for_executors_gets_no_custom_executor(void **state)
 {
     (void)state;
@@ -316,23 +291,21 @@ static void an_agent_without_a_plugin_for_executors_gets_no_custom_executor(void
     end(&s);
 }
 
-static void limits_below_requests_or_without_agent_support_are_refused(void **state)
+static void limits_below_requests_are_refused(void **state)
 {
     (void)state;
     static const struct {
-        uint32_t abilities;
         struct mu_limits limits;
         const char *text; /* NULL: the task starts */
     } cases[] = {
-        {0, {0, 0}, NULL},
-        {0, {2000, 0}, "does not support them"},
-        {MU_CAN_LIMIT, {2000, MU_UNLIMITED}, NULL},
-        {MU_CAN_LIMIT, {500, 0}, "limit for 'cpus' below its request"},
-        {MU_CAN_LIMIT, {0, 1000}, "limit for 'mem' below its request"},
+        {{0, 0}, NULL},
+        {{2000, MU_UNLIMITED}, NULL},
+        {{500, 0}, "limit for 'cpus' below its request"},
+        {{0, 1000}, "limit for 'mem' below its request"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         struct scenery s;
-        begin_with(&s, cases[i].abilities);
+        begin(&s);
         struct mu_task_info *t = task_info(FW, S0, "t1", "cpus:1;mem:100");
         t->limits = cases[i].limits;
         launch(&s, t);
@@ -825,7 +798,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_task_cannot_choose_the_role_that_it_is_charged_to),
-        cmocka_unit_test(an_older_agent_gets_no_task_with_a_time_limit),
         cmocka_unit_test(
             the_resources_of_an_executor_are_charged_once_with_its_first_task),
         cmocka_unit_test(the_offer_must_have_room_for_the_executor_too),
@@ -833,9 +805,8 @@ int main(void)
         cmocka_unit_test(an_exited_executor_keeps_its_resources_for_a_task_in_flight),
         cmocka_unit_test(an_exited_executor_is_removed_when_its_last_task_ends),
         cmocka_unit_test(a_task_with_an_invalid_executor_is_refused),
-        cmocka_unit_test(an_older_agent_gets_no_executor),
         cmocka_unit_test(an_agent_without_a_plugin_for_executors_gets_no_custom_executor),
-        cmocka_unit_test(limits_below_requests_or_without_agent_support_are_refused),
+        cmocka_unit_test(limits_below_requests_are_refused),
         cmocka_unit_test(
             data_is_forwarded_between_framework_and_executor_in_both_directions),
         cmocka_unit_test(data_without_a_receiver_or_too_long_is_dropped),

@@ -409,7 +409,7 @@ static void orders_need_permission(void **state)
     kit_destroy(&k);
 }
 
-static void reservation_needs_a_leader_and_a_known_agent_that_supports_it(void **state)
+static void reservation_needs_a_leader_and_a_known_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -417,9 +417,6 @@ static void reservation_needs_a_leader_and_a_known_agent_that_supports_it(void *
     struct mu_order o = reserve(MU_OPERATION_RESERVE, "ops", 1000);
     assert_int_equal(kit_order(&k, &o), MU_E_INVALID);
     assert_string_equal(last_text(&k), "No agent found with specified ID");
-    (void)kit_register(&k, "host1"); /* an older version, without MU_CAN_RESERVE */
-    o = reserve(MU_OPERATION_RESERVE, "ops", 1000);
-    assert_int_equal(kit_order(&k, &o), MU_E_INVALID);
     kit_lost(&k);
     o = reserve(MU_OPERATION_RESERVE, "ops", 1000);
     assert_int_equal(kit_order(&k, &o), MU_E_UNAVAILABLE);
@@ -442,7 +439,7 @@ int main(void)
         cmocka_unit_test(with_quotas_a_new_leader_makes_no_offers_until_agents_are_back),
         cmocka_unit_test(operators_reserve_free_resources),
         cmocka_unit_test(orders_need_permission),
-        cmocka_unit_test(reservation_needs_a_leader_and_a_known_agent_that_supports_it),
+        cmocka_unit_test(reservation_needs_a_leader_and_a_known_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -431,11 +431,6 @@ static void only_a_plugin_borrows_a_volume_which_then_stays(void **state)
     assert_non_null(strstr(borrow(&s, "foreign"), "in the master's process"));
     subscribe_as_plugin(&s);
     begin_accept(&s);
-    assert_non_null(strstr(borrow(&s, "early"), "too old"));
-    kit_message(&s.k, s.agent,
-                &(struct mu_msg){.type = MU_MSG_PONG, .abilities = MU_ABILITIES});
-    subscribe_as_plugin(&s); /* brings a new offer */
-    begin_accept(&s);
     assert_string_equal(borrow(&s, "backup"), "");
     for (int attempt = 0; attempt < 2; attempt++) {
         subscribe_as_plugin(&s);
@@ -478,33 +473,6 @@ static void a_task_chooses_path_and_mode_of_its_volume(void **state)
     const struct mu_msg *apply = kit_expect(&s.k, s.agent, MU_MSG_APPLY);
     assert_string_equal(apply->operations[0].resources.v[0].role, VOLUME);
     assert_offered_as(&s, VOLUME);
-    end(&s);
-}
-
-static void an_older_agent_gets_no_new_use_of_a_volume(void **state)
-{
-    (void)state;
-    struct scenery s;
-    begin(&s);
-    /* The agent comes back with an older version. */
-    struct mu_resources all = {0};
-    assert_int_equal(mu_resources_parse("cpus:4;mem:4096;disk:800", "*", &all, NULL), 0);
-    static const char shared[] = "web dynamic=web,ops volume=data-2,%01ops,data,rw";
-    assert_int_equal(mu_resources_add_scalar(&all, "disk", shared, 100000, NULL), 0);
-    assert_int_equal(mu_resources_add_scalar(&all, "disk", VOLUME, 100000, NULL), 0);
-    s.agent = join_with(&s.k, S0, &all, 0);
-    mu_resources_release(&all);
-    mu_msg_release(&s.msg);
-    begin_accept(&s);
-    launch(&s, "reader", READ_ONLY);
-    launch(&s, "sharer", shared);
-    launch(&s, "plain", VOLUME);
-    add(&s, MU_OPERATION_DESTROY, "destroy", "disk", shared, 100);
-    send(&s);
-    assert_non_null(strstr(kit_status(&s.k, s.link, "reader")->message, "too old"));
-    assert_non_null(strstr(kit_status(&s.k, s.link, "sharer")->message, "too old"));
-    assert_non_null(strstr(error_of(&s, "destroy"), "cannot share volumes"));
-    assert_int_equal(kit_count(&s.k, s.agent, MU_MSG_RUN_TASK), 1);
     end(&s);
 }
 
@@ -813,29 +781,6 @@ static void operators_can_forbid_operations(void **state)
     end(&s);
 }
 
-static void reservation_on_an_agent_of_an_older_version_is_refused(void **state)
-{
-    (void)state;
-    struct scenery s;
-    begin(&s);
-    struct mu_agent_info info;
-    agent_info(&info, S0, "host1");
-    struct mu_msg msg;
-    mu_msg_init(&msg, MU_MSG_REREGISTER);
-    mu_msg_set_agent(&msg, &info);
-    mu_agent_info_release(&info);
-    kit_close(&s.k, s.agent);
-    s.agent = kit_link(&s.k);
-    kit_message(&s.k, s.agent, &msg);
-    mu_msg_release(&s.msg);
-    begin_accept(&s);
-    add(&s, MU_OPERATION_RESERVE, "op1", "mem", MINE, 300);
-    send(&s);
-    assert_non_null(strstr(error_of(&s, "op1"), "older version"));
-    assert_int_equal(kit_count(&s.k, s.agent, MU_MSG_APPLY), 0);
-    end(&s);
-}
-
 /* Both volumes would be in the same directory, so destroying one volume would destroy
  * both. */
 static void a_volume_id_must_also_be_unique_on_the_disk_of_a_parent_role(void **state)
@@ -899,7 +844,6 @@ int main(void)
         cmocka_unit_test(a_volume_id_must_also_be_unique_on_the_disk_of_a_parent_role),
         cmocka_unit_test(a_task_chooses_path_and_mode_of_its_volume),
         cmocka_unit_test(only_a_plugin_borrows_a_volume_which_then_stays),
-        cmocka_unit_test(an_older_agent_gets_no_new_use_of_a_volume),
         cmocka_unit_test(several_frameworks_use_a_shared_volume_that_counts_once),
         cmocka_unit_test(a_changed_shared_volume_leaves_all_offers),
         cmocka_unit_test(a_dropped_operation_without_an_id_is_logged_and_counted),
@@ -909,7 +853,6 @@ int main(void)
         cmocka_unit_test(reservations_of_an_agent_need_no_registry_write),
         cmocka_unit_test(the_master_acknowledges_for_frameworks_that_have_ended),
         cmocka_unit_test(operators_can_forbid_operations),
-        cmocka_unit_test(reservation_on_an_agent_of_an_older_version_is_refused),
         cmocka_unit_test(
             resources_that_come_back_before_the_registry_answers_are_offered),
     };

@@ -162,37 +162,33 @@ static void parameters_are_written_as_they_were_read(void **state)
 static void only_agents_that_enforce_a_setting_get_it(void **state)
 {
     (void)state;
-    /* The first release, the second one, and three agents of this version. */
-    static const uint32_t agents[] = {0, MU_CAN_NETWORK, MU_ABILITIES,
-                                      MU_ABILITIES | MU_LACKS_ROOT,
+    static const uint32_t agents[] = {MU_ABILITIES, MU_ABILITIES | MU_LACKS_ROOT,
                                       MU_ABILITIES | MU_LACKS_CONFINEMENT};
     static const struct {
         const char *key, *value;
-        bool is_group;
         const char *fits; /* one letter for each agent */
     } rows[] = {
-        {PLUG_SECCOMP_UNCONFINED, "true", false, "yyyyy"},
-        {PLUG_EFFECTIVE_CAPABILITIES, "", false, "nyynn"},
-        {PLUG_BOUNDING_CAPABILITIES, "KILL", true, "nnynn"},
-        {"web/" PLUG_SECCOMP_PROFILE, "p", true, "nnyyn"},
-        {PLUG_SECCOMP_PROFILE, "p", false, "nyyyn"},
-        {PLUG_RLIMIT, "core=0:0", false, "nnyyn"},
-        {PLUG_IPC_MODE, PLUG_IPC_PRIVATE, false, "nnynn"},
-        {PLUG_IPC_MODE, PLUG_IPC_SHARE_PARENT, false, "nnyyn"},
-        {PLUG_SHARE_PID, "true", false, "nnyyn"},
-        {PLUG_SHARE_PID, "false", false, "yyynn"},
+        {PLUG_SECCOMP_UNCONFINED, "true", "yyy"},
+        {PLUG_EFFECTIVE_CAPABILITIES, "", "ynn"},
+        {PLUG_BOUNDING_CAPABILITIES, "KILL", "ynn"},
+        {"web/" PLUG_SECCOMP_PROFILE, "p", "yyn"},
+        {PLUG_SECCOMP_PROFILE, "p", "yyn"},
+        {PLUG_RLIMIT, "core=0:0", "yyn"},
+        {PLUG_IPC_MODE, PLUG_IPC_PRIVATE, "ynn"},
+        {PLUG_IPC_MODE, PLUG_IPC_SHARE_PARENT, "yyn"},
+        {PLUG_SHARE_PID, "true", "yyn"},
+        {PLUG_SHARE_PID, "false", "ynn"},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct mu_pairs p = {0};
         char fits[6] = "";
         mu_pairs_add(&p, rows[i].key, rows[i].value);
         for (size_t k = 0; k < sizeof(agents) / sizeof(agents[0]); k++) {
-            fits[k] =
-                linux_info_obstacle(&p, rows[i].is_group, agents[k]) == NULL ? 'y' : 'n';
+            fits[k] = linux_info_obstacle(&p, agents[k]) == NULL ? 'y' : 'n';
         }
         assert_string_equal(fits, rows[i].fits);
         mu_pairs_add(&p, PLUG_MAY_RUN_UNCONFINED, "true");
-        assert_null(linux_info_obstacle(&p, rows[i].is_group, 0));
+        assert_null(linux_info_obstacle(&p, 0));
         mu_pairs_release(&p);
     }
 }

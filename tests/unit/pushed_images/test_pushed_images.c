@@ -428,7 +428,7 @@ static void a_private_image_is_copied_or_reported(void **state)
         {{.may_download = true, .is_due = true}, IMG_KEEP_WAIT, IMG_RISK_NONE},
         /* The leader cannot reach the registry. */
         {{FREE, .has_failed = true}, IMG_KEEP_WAIT, IMG_RISK_FAILED},
-        {{FREE, .access = IMG_PUBLIC, .lacks_platform = true, .has_old_host = true},
+        {{FREE, .access = IMG_PUBLIC, .lacks_platform = true},
          IMG_KEEP_WAIT,
          IMG_RISK_NONE},
         {{FREE, .access = IMG_PUBLIC, .has_failed = true, .is_due = true},
@@ -452,9 +452,6 @@ static void a_private_image_is_copied_or_reported(void **state)
         {{FREE, .has_any_copy = true, .lacks_platform = true, .is_due = true},
          IMG_KEEP_DOWNLOAD,
          IMG_RISK_PENDING},
-        {{FREE, .has_any_copy = true, .has_old_host = true},
-         IMG_KEEP_WAIT,
-         IMG_RISK_OLD_HOST},
     };
     (void)state;
     for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {

@@ -236,19 +236,6 @@ static void a_long_request_follows_the_masters_answer_directly(void **state)
     close_agent(a);
 }
 
-static void an_agent_without_support_for_channels_is_not_asked_for_one(void **state)
-{
-    (void)state;
-    struct agent *a = open_agent(AGENT_ABILITIES & ~(uint32_t)MU_CAN_CHANNEL);
-    struct user u;
-    struct mu_error err;
-    assert_int_equal(try_to_connect(a, &u, &err), MU_E_UNSUPPORTED);
-    assert_non_null(strstr(err.text, "upgrade"));
-    assert_int_equal(kit_ask(a->k, "GET", a->k->port, "/state", NULL), 200);
-    assert_int_equal(a->asked, 0);
-    close_agent(a);
-}
-
 static void only_a_leader_connects_and_only_to_its_agents(void **state)
 {
     (void)state;
@@ -451,7 +438,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_reach_the_agents_server),
         cmocka_unit_test(a_long_request_follows_the_masters_answer_directly),
-        cmocka_unit_test(an_agent_without_support_for_channels_is_not_asked_for_one),
         cmocka_unit_test(only_a_leader_connects_and_only_to_its_agents),
         cmocka_unit_test(channels_end_with_the_link_of_their_agent),
         cmocka_unit_test(channels_end_with_the_leadership),

@@ -565,10 +565,6 @@ secrets_limits_volumes_and_networks_need_an_agent_that_supports_them(void **stat
         mu_app_unref(a);
     }
     a = make_app("/a", 1);
-    mu_pairs_add(&a->parameters, "ipc_mode", "PRIVATE");
-    assert_ability_needed(
-        a, MU_CAN_LINUX_INFO,
-        "linuxInfo: the agent on n1 needs an upgrade for that (version 0.1.0)");
     mu_app_unref(a);
     a = make_app("/a", 1);
     a->limits.mem_milli = MU_UNLIMITED;

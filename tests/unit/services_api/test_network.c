@@ -500,15 +500,12 @@ static void a_scheduler_learns_why_a_host_is_unfit(void **state)
     world_agent(3, AGENT_PLAIN);
     assert_has(obstacle(3), "host3 cannot run tasks of the private network, because its "
                             "agent runs without --services");
-    w.version = "0.2.0";
-    assert_has(obstacle(3), "Upgrade it");
-    w.version = NULL;
     world_agent(3, AGENT_ROUTING);
     world_connect(3);
     assert_has(body_of(prl_write_network), "'is_ready':false,'is_pending':true");
     world_put("{'id':'/a'," NET PORTS("") "}");
     run(6000);
-    assert_has(problems(), "host3 lacks the private network, because its agent is of a");
+    assert_has(problems(), "host3 lacks the private network, because its agent does");
     own[3].tunnel_obstacle = "wg is missing";
     report(3);
     run(0);

@@ -47,7 +47,6 @@ static void no_way_leads_around_the_check(void **state)
     assert_true(i->is_running);
     assert_null(strstr(mu_buf_str(&lines), "\"running\""));
     assert_null(strstr(mu_buf_str(&lines), "\"id\":\"sql\""));
-    assert_non_null(strstr(world_report("view=problems"), "too old for a roleCheck"));
 }
 
 static enum mu_role_check result(void)

@@ -320,7 +320,7 @@ static int rows_of_agents(const char *key, mu_row_cb cb, void *arg)
                &(struct mu_agent_row){.id = id,
                                       .hostname = name,
                                       .ip = ip,
-                                      .version = w.version,
+
                                       .connected = is_back,
                                       .registered_ms = is_back,
                                       .silence = is_dead ? MU_SILENCE_NO_ANSWER : 0,

@@ -37,7 +37,6 @@ struct mu_store {
 struct world {
     struct mu_store store;
     const char *member, *ip; /* of the next tasks; NULL: none, and Docker's first */
-    const char *version;     /* of the agents */
     struct svl_leader leader;
     const void *https;               /* that interface */
     const struct mu_flag_row *flags; /* the last has no name */

@@ -354,8 +354,7 @@ void keeper_look_now(struct keeper *k)
 void keeper_on_message(struct keeper *k, uint64_t link, const struct mu_msg *msg)
 {
     if (msg->type == MU_MSG_REGISTERED || msg->type == MU_MSG_REREGISTERED) {
-        /* An older master would close the link when it reads the report. */
-        k->link = (msg->abilities & MU_CAN_RESTORE) != 0 ? link : 0;
+        k->link = link;
         k->agent_id = msg->agent_id;
         k->must_report = true;
         settle(k);

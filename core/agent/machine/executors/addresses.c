@@ -71,10 +71,8 @@ void agent_address_on_framework(struct agent *a, const struct mu_framework_info 
 
 const char *agent_address_of_scheduler(const struct agent *a, const struct executor *e)
 {
-    /* Use the address only if the master keeps it up to date, which masters of older
-     * versions do not do. A restarted agent learns the master's abilities only when it
-     * registers, so until then it does not use the address. */
-    bool is_current = (a->master.abilities & a->info.abilities & MU_CAN_V0) != 0;
+    /* A stored address may be outdated until the agent has registered. */
+    bool is_current = a->master.was_registered && (a->info.abilities & MU_CAN_V0) != 0;
     return is_current ? e->framework.driver : NULL;
 }
 

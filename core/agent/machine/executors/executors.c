@@ -162,12 +162,10 @@ static bool report_exit(struct agent *a,
     if (!a->master.is_registered) {
         return false; /* REREGISTER lists the executors that run */
     }
-    if ((a->master.abilities & MU_CAN_EXECUTE) != 0) {
-        struct mu_msg *m = agent_emit_send(a, MU_MSG_EXECUTOR_EXITED);
-        m->framework_id = *f;
-        m->executor_id = *id;
-        m->exit_status = exit_status;
-    }
+    struct mu_msg *m = agent_emit_send(a, MU_MSG_EXECUTOR_EXITED);
+    m->framework_id = *f;
+    m->executor_id = *id;
+    m->exit_status = exit_status;
     return true;
 }
 
@@ -412,7 +410,7 @@ static void on_message(struct agent *a, const struct executor *e, const struct m
         out = &fx->msg;
         mu_msg_init(out, MU_MSG_EXECUTOR_DATA);
         out->agent_id = a->info.id;
-    } else if (a->master.is_registered && (a->master.abilities & MU_CAN_EXECUTE) != 0) {
+    } else if (a->master.is_registered) {
         out = agent_emit_send(a, MU_MSG_EXECUTOR_DATA);
     } else {
         return;

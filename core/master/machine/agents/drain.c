@@ -87,7 +87,7 @@ static void tell(struct master *m, struct master_agent *a)
 {
     static const struct master_drain none;
     const struct master_drain *now = a->drain.state == MU_DRAINING ? &a->drain : &none;
-    if ((a->info.abilities & MU_CAN_DRAIN) == 0 || is_same(now, &a->drain_told)) {
+    if (is_same(now, &a->drain_told)) {
         return;
     }
     a->drain_told = *now;

@@ -18,12 +18,9 @@
  * has read it. */
 #define DATA_MAX (1024u * 1024u)
 
-/* Agents of older versions close the link when they read a type that they do not know.
- * An agent without a plugin for custom executors still has executors of groups. */
 static bool can_execute(const struct master_agent *a)
 {
-    return a != NULL && a->state == AGENT_ACTIVE &&
-           (a->info.abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) != 0;
+    return a != NULL && a->state == AGENT_ACTIVE;
 }
 
 static void send_shutdown(struct master *m, const struct master_executor *e)

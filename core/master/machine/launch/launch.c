@@ -45,37 +45,17 @@ static int check_type(const struct mu_executor_info *info, struct mu_error *err)
                : mu_fail(err, MU_E_INVALID, "Unknown executor type");
 }
 
-/* Agents of older versions cannot run executors. */
 static int check_ability(const struct master_agent *a,
                          const struct mu_executor_info *info,
                          struct mu_error *err)
 {
-    bool is_group = info->type == MU_EXECUTOR_GROUP;
-    /* An older agent would run the group in the network of its host. */
-    if (is_group && info->container.network != 0 &&
-        info->container.network != MU_NETWORK_HOST &&
-        (a->info.abilities & MU_CAN_NETWORK) == 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "Agent %.80s of version %.40s does not support networks for task "
-                       "groups. Upgrade it, or use the offers of other agents",
-                       a->info.id.s, a->info.version != NULL ? a->info.version : "?");
-    }
-    /* Every version that runs groups can run custom executors, if it has a plugin. */
-    if (!is_group &&
-        (a->info.abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == MU_CAN_GROUP) {
+    if (info->type != MU_EXECUTOR_GROUP && (a->info.abilities & MU_CAN_EXECUTE) == 0) {
         return mu_fail(err, MU_E_INVALID,
                        "Agent %.80s has no plugin for executors of frameworks. Start it "
                        "with the plugin mesos_v1, or use the offers of other agents",
                        a->info.id.s);
     }
-    uint32_t needed = is_group ? MU_CAN_GROUP : MU_CAN_EXECUTE;
-    return (a->info.abilities & needed) != 0
-               ? 0
-               : mu_fail(err, MU_E_INVALID,
-                         "Agent %.80s of version %.40s cannot run %s. Upgrade it, or use "
-                         "the offers of other agents",
-                         a->info.id.s, a->info.version != NULL ? a->info.version : "?",
-                         is_group ? "groups of tasks" : "executors of frameworks");
+    return 0;
 }
 
 /* Check the executor of a task, and that the agent can run it. */
@@ -102,7 +82,7 @@ static int master_executor_check(const struct master_launch_site *s,
                        "ExecutorInfo is not compatible with existing ExecutorInfo with "
                        "same ExecutorID");
     }
-    status = master_resources_check(s, "Executor", &info->resources, err);
+    status = master_resources_check("Executor", &info->resources, err);
     return status < 0 ? status : check_ability(s->a, info, err);
 }
 
@@ -167,11 +147,9 @@ static struct mu_task_info *complete_info(const struct master_launch_site *s,
      * descriptions are not copied. */
     bool has_many_roles = (s->f->info.capabilities & MU_CAP_MULTI_ROLE) != 0;
     const char *role = has_many_roles ? s->role : NULL;
-    uint32_t can = s->a->info.abilities;
-    bool lacks_terminal =
-        info->has_terminal &&
-        ((can & MU_CAN_TERMINAL) == 0 || ((can & MU_LACKS_CONFINEMENT) != 0 &&
-                                          info->container.type != MU_CONTAINER_DOCKER));
+    bool lacks_terminal = info->has_terminal &&
+                          (s->a->info.abilities & MU_LACKS_CONFINEMENT) != 0 &&
+                          info->container.type != MU_CONTAINER_DOCKER;
     if (role == NULL && info->role == NULL && group == NULL && !lacks_terminal) {
         return mu_task_info_ref(info);
     }
@@ -180,8 +158,8 @@ static struct mu_task_info *complete_info(const struct master_launch_site *s,
     if (lacks_terminal) {
         mu_auto_free char *others = t->warnings;
         t->warnings =
-            mu_xasprintf("'container.tty_info' has no effect, because the agent is too "
-                         "old or uses another containerizer than 'mesos'.%s%s",
+            mu_xasprintf("'container.tty_info' has no effect, because the agent uses "
+                         "another containerizer than 'mesos'.%s%s",
                          others != NULL ? "\n" : "", others != NULL ? others : "");
     }
     if (group != NULL) {

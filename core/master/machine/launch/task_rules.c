@@ -118,31 +118,13 @@ static int check_one(const char *what, const struct mu_resource *r, struct mu_er
     return 0;
 }
 
-/* An older agent knows a volume only as CREATE has named it, and for one task. */
-static bool is_too_new(const struct master_agent *a, const struct mu_resource *r)
-{
-    const struct mu_resource *created =
-        (a->info.abilities & MU_CAN_SHARE) == 0
-            ? mu_resources_find(&a->info.resources, r->name, r->role)
-            : NULL;
-    return created != NULL &&
-           (reservation_is_shared(r->role) || strcmp(created->role, r->role) != 0);
-}
-
-int master_resources_check(const struct master_launch_site *s,
-                           const char *what,
+int master_resources_check(const char *what,
                            const struct mu_resources *r,
                            struct mu_error *err)
 {
     int status = 0;
     for (size_t i = 0; status == 0 && i < r->count; i++) {
-        status =
-            is_too_new(s->a, &r->v[i])
-                ? mu_fail(err, MU_E_INVALID,
-                          "%s uses a shared volume, or changes the path or mode of a "
-                          "volume, but agent %.80s is too old for that. Upgrade it",
-                          what, s->a->info.id.s)
-                : check_one(what, &r->v[i], err);
+        status = check_one(what, &r->v[i], err);
     }
     return status;
 }
@@ -168,19 +150,13 @@ int master_pool_check(const struct master_launch_site *s,
 /* ---- tasks ---- */
 
 /* A limit lets a task use more than its request, if the host has spare capacity. */
-static int check_limit(const struct master_launch_site *s,
-                       const struct mu_task_info *info,
+static int check_limit(const struct mu_task_info *info,
                        const char *name,
                        int64_t limit_milli,
                        struct mu_error *err)
 {
     if (limit_milli == 0) {
         return 0; /* the task has none */
-    }
-    if ((s->a->info.abilities & MU_CAN_LIMIT) == 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "Task has resource limits, but agent %s does not support them",
-                       s->a->info.id.s);
     }
     if (limit_milli != MU_UNLIMITED &&
         limit_milli < mu_resources_scalar(&info->resources, name)) {
@@ -202,15 +178,6 @@ static int check_volumes(const struct master_launch_site *s,
         return mu_fail(err, MU_E_INVALID, "A task of a custom executor cannot have %s",
                        has_files ? "secret volumes or a secret for its image"
                                  : "external volumes");
-    }
-    uint32_t needed = has_files ? MU_CAN_FILES : 0;
-    for (size_t i = 0; i < info->files.count; i++) {
-        needed |= info->files.v[i].kind >= MU_FILE_TEXT ? MU_CAN_WRITE_FILES : 0;
-    }
-    if ((needed & ~s->a->info.abilities) != 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "Task has %sfiles, but agent %s is too old for them",
-                       needed == MU_CAN_FILES ? "secret " : "", s->a->info.id.s);
     }
     return !has_externals || (s->a->info.abilities & MU_CAN_ATTACH) != 0
                ? 0
@@ -234,12 +201,7 @@ static int check_borrowing(const struct master_launch_site *s,
                        "Only a task without an executor, of a framework in the master's "
                        "process, can borrow volumes");
     }
-    return (s->a->info.abilities & MU_CAN_LEND) != 0
-               ? 0
-               : mu_fail(err, MU_E_INVALID,
-                         "Task borrows volumes, but agent %.80s is too old for that. "
-                         "Upgrade it",
-                         s->a->info.id.s);
+    return 0;
 }
 
 /* A task must not run without a restriction that it asks for. A custom executor starts
@@ -252,12 +214,10 @@ static int check_linux_info(const struct master_launch_site *s,
     bool is_custom = e != NULL && e->type == MU_EXECUTOR_CUSTOM;
     const char *why = NULL;
     if (e != NULL && e->container.type == MU_CONTAINER_MESOS) {
-        why = linux_info_obstacle(&e->container.parameters, !is_custom,
-                                  s->a->info.abilities);
+        why = linux_info_obstacle(&e->container.parameters, s->a->info.abilities);
     }
     if (why == NULL && !is_custom && info->container.type == MU_CONTAINER_MESOS) {
-        why =
-            linux_info_obstacle(&info->container.parameters, false, s->a->info.abilities);
+        why = linux_info_obstacle(&info->container.parameters, s->a->info.abilities);
     }
     return why == NULL
                ? 0
@@ -316,21 +276,13 @@ int master_task_check(const struct master_launch_site *s,
     if (mu_resources_empty(&info->resources)) {
         return mu_fail(err, MU_E_INVALID, "Task uses no resources");
     }
-    if ((status = master_resources_check(s, "Task", &info->resources, err)) < 0 ||
-        (status = check_limit(s, info, "cpus", info->limits.cpus_milli, err)) < 0 ||
-        (status = check_limit(s, info, "mem", info->limits.mem_milli, err)) < 0 ||
+    if ((status = master_resources_check("Task", &info->resources, err)) < 0 ||
+        (status = check_limit(info, "cpus", info->limits.cpus_milli, err)) < 0 ||
+        (status = check_limit(info, "mem", info->limits.mem_milli, err)) < 0 ||
         (status = check_linux_info(s, info, err)) < 0 ||
         (status = check_borrowing(s, info, err)) < 0 ||
         (status = check_volumes(s, info, err)) < 0) {
         return status;
-    }
-    /* An older agent would ignore the limit, and the task would run forever. */
-    if (info->max_completion_ms != 0 &&
-        (s->a->info.abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "Task has a 'max_completion_time', but agent %s does not support "
-                       "it",
-                       s->a->info.id.s);
     }
     return check_command(info, err);
 }

@@ -36,8 +36,7 @@ int master_user_check(const struct master *m,
                       struct mu_error *err);
 /* Check that the resources of a task or an executor are valid. `what` begins the error
  * text, and is "Task" or "Executor". */
-int master_resources_check(const struct master_launch_site *s,
-                           const char *what,
+int master_resources_check(const char *what,
                            const struct mu_resources *r,
                            struct mu_error *err);
 /* Check that the rest of the offers contains `needed`. `who` is a part of the error text,

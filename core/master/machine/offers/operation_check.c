@@ -201,10 +201,6 @@ static int check_resize(const struct subject *s)
 {
     const struct resource_details *d = &s->details;
     const struct master_agent *a = s->site->a;
-    if ((a->info.abilities & MU_CAN_RESIZE) == 0) {
-        return mu_fail(s->err, MU_E_INVALID,
-                       "The agent has an older version, which cannot resize volumes");
-    }
     if (d->volume_id == NULL) {
         return refuse(s, "Not a persistent volume: ", "");
     }
@@ -219,11 +215,6 @@ static int check_resize(const struct subject *s)
 
 static int check_one(const struct subject *s, const struct mu_operation *op)
 {
-    /* An agent that was downgraded does not know which tasks use a shared volume. */
-    if (s->details.is_shared && (s->site->a->info.abilities & MU_CAN_SHARE) == 0) {
-        return mu_fail(s->err, MU_E_INVALID,
-                       "The agent has an older version, which cannot share volumes");
-    }
     switch ((enum mu_operation_type)op->type) {
     case MU_OPERATION_RESERVE:
         return check_reserve(s);
@@ -247,10 +238,6 @@ int operation_check(const struct operation_site *site,
                     const struct mu_operation *op,
                     struct mu_error *err)
 {
-    if ((site->a->info.abilities & MU_CAN_RESERVE) == 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "The agent has an older version, which cannot reserve resources");
-    }
     /* A pending write to the registry holds new resources of the agent. When the write
      * completes, they replace the agent's total, and the result of this operation would
      * be lost. */

@@ -10,8 +10,7 @@
 static void send_checks(struct master *m, const struct master_task *t)
 {
     const struct master_agent *a = t->agent;
-    bool can = a->state == AGENT_ACTIVE && (a->info.abilities & MU_CAN_CHECK) != 0;
-    if (!can) {
+    if (a->state != AGENT_ACTIVE) {
         return; /* master_agent_resend_checks() sends them when the agent is back */
     }
     struct mu_msg msg;

@@ -1,9 +1,5 @@
 /* Sends the health checks of tasks to agents, when a framework has changed the checks or
- * when an agent lacks them. The results come back as updates (updates.h).
- *
- * An agent of an older version, without MU_CAN_CHECK, neither runs checks nor stores them
- * in its journal. After its upgrade, its tasks have no checks until the master sends
- * them. */
+ * when an agent lacks them. The results come back as updates (updates.h). */
 #ifndef MU_MASTER_MACHINE_TASKS_CHECKS_H
 #define MU_MASTER_MACHINE_TASKS_CHECKS_H
 

@@ -98,10 +98,8 @@ static enum mu_fitness fitness_of(const struct master_task *t)
     }
     const struct mu_task_info *info = t->model->info;
     const struct master_note *n = t->note_count > 0 ? &t->notes[t->note_count - 1] : NULL;
-    static const struct mu_checks none;
     const struct mu_checks *checks = master_task_checks(t, info);
-    return verdict_fitness(t->agent->info.abilities & MU_CAN_CHECK ? checks : &none,
-                           &t->results,
+    return verdict_fitness(checks, &t->results,
                            n != NULL && n->has_healthy ? &(bool){n->healthy} : NULL);
 }
 

@@ -113,8 +113,8 @@ static void note_answer(struct question *q, int status, const char *text)
     } else if (status > 0 && status != 200) {
         u->obstacle_status = 409;
         (void)mu_fail(&u->obstacle, MU_E_UNSUPPORTED,
-                      "the master %s could not finish a restore, because it is of an "
-                      "older version or lacks 'muster' in --api. Upgrade it or stop it",
+                      "the master %s could not finish a restore, because it lacks "
+                      "'muster' in --api. Add that, or stop the master",
                       q->address);
     }
     u->asked--;
@@ -129,7 +129,7 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
     restore_if_all_have_answered(u);
 }
 
-/* Any master may lead next. One of an older version would ignore the restore, or use a
+/* Any master may lead next. One without this plugin would ignore the restore, or use a
  * store that is half restored. */
 static void ask_master(void *arg, const void *data)
 {

@@ -56,9 +56,7 @@ static void relay_to_agent(struct mst *m,
     int rc =
         m->core->agent_connect(m->core, agent_id, &plug_relay_target, r, &target, &err);
     if (rc < 0) {
-        /* An agent of an older version cannot connect in this way, and never will. Any
-         * other failure may be temporary, so the client can try again. */
-        plug_relay_refuse(r, rc == MU_E_UNSUPPORTED ? 501 : 503, err.text);
+        plug_relay_refuse(r, 503, err.text); /* the client can try again */
     } else {
         plug_relay_send(r, target, path, NULL);
     }
@@ -290,8 +288,7 @@ static enum plug_permission may_ask_agent(const struct plug_viewer *v,
 
 /* ---- tasks ---- */
 
-/* The permission holds for this id only, and an older agent knows no short names. So the
- * agent gets the whole id. */
+/* The permission holds for this id only, so the agent gets the whole id. */
 static void pass_with_id(struct mst *m,
                          struct mu_http_exchange *x,
                          const char *agent_id,

@@ -185,17 +185,6 @@ static enum mst_progress answer(struct mst_survey *s)
     return MST_ANSWERED;
 }
 
-/* Up to version 0.4.0, `muster node reboot` waits while this list has a failing app. The
- * reboot of one host may cause symptoms, which must not hold up the next one. Later
- * builds read `status_now`, and send a query. */
-static bool is_from_older_reboot(const struct mu_http_request *req)
-{
-    const char *client =
-        mu_http_header_get(req->headers, req->header_count, "User-Agent");
-    return req->query[0] == '\0' &&
-           (mst_is_older_command(req) || plug_same_text(client, "muster/0.4.0"));
-}
-
 void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct mst *m = arg;
@@ -217,9 +206,6 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         !mst_get_text(m, x, "search", l->search)) {
         mst_survey_destroy(&l->survey);
         return;
-    }
-    if (is_from_older_reboot(req)) {
-        l->survey.cluster.tallies = NULL;
     }
     if (l->group[0] == '\0') {
         /* The root group contains all apps. */

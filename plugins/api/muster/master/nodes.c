@@ -27,7 +27,6 @@ struct list {
     struct mst_task_list tasks; /* for one node */
     struct mu_jw *w;            /* where the next node goes */
     size_t unreachable;         /* how many the list has */
-    bool is_older_command;
 };
 
 static const char *status_of(const struct mu_agent_row *a)
@@ -44,17 +43,13 @@ static const char *status_of(const struct mu_agent_row *a)
                                      : "active";
 }
 
-static void write_status(struct mu_jw *w,
-                         const struct mu_agent_row *a,
-                         const struct mst_node *n,
-                         bool is_older_command)
+static void
+write_status(struct mu_jw *w, const struct mu_agent_row *a, const struct mst_node *n)
 {
     struct mu_buf why;
     const char *status = status_of(a);
     if (a->connected && plug_is_away(a)) {
         mu_jw_kv_bool(w, "connected", true);
-        /* Such a command takes "away" for a closed link, and would remove the host. */
-        status = is_older_command ? "unwell" : status;
     }
     mu_jw_kv_string(w, "status", status);
     if (a->deactivated) {
@@ -214,7 +209,7 @@ static void write_members(void *arg, const void *row)
     mu_jw_kv_string(w, "hostname", a->hostname);
     plug_kv_optional(w, "ip", a->ip);
     mu_jw_kv_int(w, "port", a->port);
-    write_status(w, a, n, l->is_older_command);
+    write_status(w, a, n);
     write_runtimes(w, a);
     mrt_pairs_write(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
@@ -272,7 +267,6 @@ begin(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb handler)
     struct list *l = mst_survey_create(m, x, handler, sizeof(*l));
     struct mst_cluster *c = &l->survey.cluster;
     l->survey.release = release;
-    l->is_older_command = mst_is_older_command(m->host->http_request_of(x));
     mst_cluster_plan_nodes(c);
     mst_cluster_plan_counts(c, NULL);
     mst_cluster_plan_usage(c);

@@ -959,11 +959,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
     size_t outages = mst_outages_write(s.outages, &list, &s.named_apps.w);
     write_sentences(&list, &s.problems);
-    /* A command before 0.4.0 adds the problems of services and jobs by itself. */
-    bool is_complete = !mst_is_older_command(m->host->http_request_of(x));
-    if (is_complete) {
-        write_sentences(&list, &s.late);
-    }
+    write_sentences(&list, &s.late);
     mu_jw_array_end(&list);
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
@@ -989,7 +985,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     mst_causes_write(&s.causes, &o.w, &s.notes);
     write_remarks(&o.w, "notes", &s.notes);
     plug_kv_uint(&o.w, "outages", outages);
-    mu_jw_kv_bool(&o.w, "problems_complete", is_complete);
+    mu_jw_kv_bool(&o.w, "problems_complete", true);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
     if (mu_buf_ok(&problems)) {

@@ -199,15 +199,3 @@ void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info)
     }
     mu_jw_object_end(w);
 }
-
-bool mst_is_older_command(const struct mu_http_request *req)
-{
-    static const char start[] = "muster/0.";
-    const char *client =
-        mu_http_header_get(req->headers, req->header_count, "User-Agent");
-    if (client == NULL || strncmp(client, start, strlen(start)) != 0) {
-        return false;
-    }
-    const char *minor = client + strlen(start);
-    return minor[0] >= '0' && minor[0] <= '3' && minor[1] == '.';
-}

@@ -25,9 +25,6 @@ void mst_object_reply_with(struct mst_object *o,
 /* Release the object without an answer. */
 void mst_object_drop(struct mst_object *o);
 
-/* Is the client a `muster` before 0.4.0? */
-bool mst_is_older_command(const struct mu_http_request *req);
-
 /* An array that is collected before the answer is written. */
 struct mst_array {
     struct mu_buf text;

@@ -3,8 +3,6 @@
 
 #include "kit/alloc.h"
 
-#define NETWORK_SINCE "0.3.0"
-
 enum {
     REPORT_MS = 5000, /* the time that a host has for its feed and for its report */
     BLOCK_TASKS = 253,
@@ -67,7 +65,7 @@ static bool has_company(const struct prl_network *n, const char *id)
 }
 
 struct agent_facts {
-    bool is_older, has_feed_flag;
+    bool has_feed_flag;
     int64_t joined_ms;
 };
 
@@ -75,10 +73,9 @@ static void on_agent_facts(void *arg, const void *data)
 {
     const struct mu_agent_row *row = data;
     *(struct agent_facts *)arg = (struct agent_facts){
-        row->version != NULL && strverscmp(row->version, NETWORK_SINCE) < 0,
-        row->routes_traffic,
-        row->reregistered_ms > row->registered_ms ? row->reregistered_ms
-                                                  : row->registered_ms};
+        row->routes_traffic, row->reregistered_ms > row->registered_ms
+                                 ? row->reregistered_ms
+                                 : row->registered_ms};
 }
 
 static enum prl_obstacle why_no_report(const struct prl_network *n, const char *id)
@@ -88,11 +85,8 @@ static enum prl_obstacle why_no_report(const struct prl_network *n, const char *
     uint64_t now = n->host->now_ms(n->host);
     struct agent_facts facts = {0};
     (void)core->query(core, MU_Q_AGENTS, id, on_agent_facts, &facts);
-    if (facts.is_older) {
-        return PRL_OLDER;
-    }
     if (host != NULL) {
-        return now - host->joined_ms < REPORT_MS ? PRL_NOT_YET : PRL_OLDER;
+        return now - host->joined_ms < REPORT_MS ? PRL_NOT_YET : PRL_NO_REPORT;
     }
     if (facts.joined_ms != 0 && !facts.has_feed_flag) {
         return PRL_NO_SERVICES;
@@ -174,7 +168,8 @@ static void put_reason(const struct prl_network *n,
     static const char *const fixed[PRL_OBSTACLES] = {
         [PRL_NOT_YET] = "the leader has not heard from it yet",
         [PRL_OFF] = "the leader runs with --no-private_network. Remove that flag",
-        [PRL_OLDER] = "its agent is of a version without that network. Upgrade it",
+        [PRL_NO_REPORT] =
+            "its agent does not report on that network. See the agent's log",
         [PRL_NO_SERVICES] = "its agent runs without --services. Add that flag",
         [PRL_NO_FEED] = "it gets no changes of services. Its agent's log says why",
         [PRL_NO_STORE] = "the leader cannot store blocks of addresses"};
@@ -391,7 +386,7 @@ static enum prl_obstacle problem_of(const struct prl_network *n, const char *id)
 {
     enum prl_obstacle obstacle = find_obstacle(n, id);
     const struct svc_node *report = report_of(n, id);
-    if (obstacle == PRL_CONFLICT || obstacle == PRL_FULL || obstacle == PRL_OLDER) {
+    if (obstacle == PRL_CONFLICT || obstacle == PRL_FULL || obstacle == PRL_NO_REPORT) {
         return obstacle;
     }
     if (report == NULL) {

@@ -10,7 +10,7 @@ enum prl_obstacle {
     PRL_NO_OBSTACLE,
     PRL_NOT_YET, /* a report that is not overdue */
     PRL_OFF,
-    PRL_OLDER,
+    PRL_NO_REPORT,
     PRL_NO_SERVICES,
     PRL_NO_FEED,
     PRL_OWN,

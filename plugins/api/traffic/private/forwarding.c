@@ -17,8 +17,8 @@ enum {
     NO_ROUTER_RULES = 5 /* the chain `foreign` of 0.3.0, with PRV_BE_NO_ROUTER */
 };
 
-/* This rule does nothing. It tells an agent of 0.3.0 that we have switched forwarding on,
- * and a reboot ends both. */
+/* With this rule, which does nothing, earlier releases note that they have switched
+ * forwarding on. It lasts until the guard has taken that over, or until a reboot. */
 static const struct trf_routing_rule ours = {.priority = GUARD_END + 1,
                                              .action = FR_ACT_NOP};
 
@@ -73,9 +73,8 @@ int prv_forwarding_keep(struct trf_range range, bool is_new, struct mu_error *er
             rc = trf_routing_rule_change(&guard[i], true);
         }
     }
-    bool is_ours = prv_forwarding_is_ours();
-    if (rc == 0 && is_ours != ((present & OURS_RULE) != 0)) {
-        rc = trf_routing_rule_change(&ours, is_ours);
+    if (rc == 0 && (present & OURS_RULE) != 0) {
+        rc = trf_routing_rule_change(&ours, false);
     }
     /* Without the guard, forwarding was on a moment ago. The next check sees a change. */
     if (rc == 0 && trf_guard_has_ipv4()) {

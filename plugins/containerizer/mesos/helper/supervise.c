@@ -258,8 +258,7 @@ static _Noreturn void finish(struct supervisor *s)
     }
     end_all(s);
     nat_outputs_finish(&s->outputs);
-    /* A command that was stopped at its limit has not succeeded. Agents of version 0.2.0
-     * judge by the status alone. */
+    /* A command that was stopped at its limit has not succeeded. */
     if (s->status.is_overdue && s->status.wait_status == 0) {
         s->status.wait_status = W_EXITCODE(0, SIGTERM);
     }

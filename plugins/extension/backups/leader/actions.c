@@ -553,7 +553,7 @@ static void on_step_line(void *arg, const json_t *line, bool is_last)
     if (is_last && plug_get_flag(line, RESULT.ok)) {
         take_results(o, line);
     } else if (is_last && o->machine.carries && *o->machine.at < BK_RECEIVE) {
-        /* A damaged volume, a full disk or an older agent must not bar every restore. */
+        /* A damaged volume or a full disk must not bar every restore. */
         fail_action(o,
                     "%s cannot copy the data that the backup lacks (--empty-rest "
                     "restores without it): %s",
@@ -665,8 +665,7 @@ static void send_step(struct bk_operation *o, enum bk_action action)
         .agent_id = plug_get_text(r, is_target ? OPERATION.target : OPERATION.source),
         .path = "/muster/volume-steps",
         .body = order,
-        .unsupported =
-            "the agent cannot copy volumes: upgrade it, or remove --no-backups",
+        .unsupported = "the agent cannot copy volumes: remove --no-backups",
         .silence_ms = 60000};
     o->channel = plug_channel_open(o->env->host, o->env->core, &request, on_step_line, o);
     if (o->channel == NULL) {

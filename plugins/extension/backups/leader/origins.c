@@ -2,7 +2,6 @@
 #include "leader/origins.h"
 
 #include "kit/alloc.h"
-#include "peers/older/masters.h"
 
 /* This undoes the naming of bk_ledger(). */
 json_t *bk_origin_of_ledger(const json_t *ledger)
@@ -36,11 +35,6 @@ static int64_t newest_like(const json_t *ledger, const char *id)
 
 int bk_origin_choose(struct bk_env *env, json_t *record, struct mu_error *err)
 {
-    /* After a failover, it would restore the app's own backup. */
-    if (plug_has_older_master(env->core, "0.4.0")) {
-        return mu_fail(err, MU_E_CONFLICT,
-                       "A restore into another app needs version 0.4.0 on all masters");
-    }
     const char *name, *of = plug_get_text(record, OPERATION.of);
     const json_t *ledger;
     int64_t best_ms = 0;

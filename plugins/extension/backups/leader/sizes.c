@@ -35,7 +35,6 @@ compare_with_peak(json_t *shrunk, const json_t *upload, struct peak p, int64_t d
 {
     const json_t *volumes = plug_get(upload, RESULT.volumes);
     bool is_whole = p.volume[0] == '\0';
-    /* An agent of 0.3.0 tells only the sum, which cannot show that a volume is back. */
     int64_t bytes =
         is_whole ? plug_get_number(upload, RESULT.bytes) : plug_number(volumes, p.volume);
     bool counts = p.bytes >= (is_whole ? 1 : VOLUME_BYTES_MIN);
@@ -79,15 +78,6 @@ void bk_sizes_judge(json_t *ledger, const json_t *upload, bool is_accepted)
     json_array_foreach (peaks, i, one) {
         compare_with_peak(shrunk, upload, decode_peak(one, PEAK.bytes, PEAK.id),
                           SHRUNK_DIVISOR);
-    }
-    /* An agent of 0.3.0 tells no peaks. */
-    json_array_foreach (peaks == NULL ? plug_get(upload, RESULT.snapshots) : NULL, i,
-                        one) {
-        if (plug_get_number(one, BACKUP.time) >=
-            plug_get_number(ledger, LEDGER.accepted)) {
-            compare_with_peak(shrunk, upload, decode_peak(one, BACKUP.bytes, BACKUP.id),
-                              SHRUNK_DIVISOR);
-        }
     }
     plug_set(ledger, LEDGER.shrunk,
              json_array_size(shrunk) > 0 ? json_incref(shrunk) : NULL);

@@ -26,7 +26,7 @@ static void
 on_probe_response(void *arg, const char *address, const struct mu_http_answer *a)
 {
     struct probe_round *round = arg;
-    /* A master that is down has its own problem, and one of 0.4.0 lacks the route. */
+    /* A master that is down has its own problem. */
     if (a->status != 200 || round->failure != NULL) {
         return;
     }

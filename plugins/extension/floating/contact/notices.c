@@ -28,7 +28,7 @@ enum {
 /* In network byte order. A later version may append fields. */
 struct wire_notice {
     uint32_t magic;
-    uint8_t score, is_healthy, held, unused; /* before 0.6.0, `held` is 0 */
+    uint8_t score, is_healthy, held, unused;
     uint64_t sender;
     uint8_t router_ids[FLO_ADDRESSES_MAX];
 };
