@@ -178,16 +178,16 @@ def a_renamed_service_keeps_its_data_and_host_name():
     check([row["name"] for row in json.loads(muster("deployer", "volume", "list", "shop/named/pg:rows", "--json"))] == ["rows"], "the new names find the volume")
     older = {"networks": [{"mode": "host"}], "portDefinitions": []}  # as 0.4.0 has stored the former app
     expect(403, C.api, "PUT", "/v2/apps/shop/named/db", older, bearer(TOKENS["deployer"]))
-    C.accepted("PUT", "/v2/apps/shop/named/db", older)
-    C.wait_quiet()
-    expect(403, C.api, "PUT", "/v2/apps/shop/named/db", {"cmd": "true"}, bearer(TOKENS["deployer"]))
-    check(muster("operator", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
-    muster("deployer", "diff", "-f", "compose.yaml", "--name=shop/named")
-    for env, status in ({"KEY": "value"}, 1), ({}, 0):  # the exception is only for the bare definition
-        C.accepted("PUT", "/v2/apps/shop/named/db", {"env": env})
+    for env, mode, status in ({"KEY": "value"}, "host", 1), ({}, "none", 0):  # the leader converts only the bare definition
+        C.accepted("PUT", "/v2/apps/shop/named/db", {**older, "env": env})
         C.wait_quiet()
+        version = C.app("shop/named/db")["version"]
+        restart(C.processes[0])
+        loaded = C.app("shop/named/db")
+        check(loaded["networks"] == [{"mode": mode}] and loaded["version"] == version, "the load makes no new version", loaded)
         apply("shop/named", renamed, status=status, volumes={"rows": {"name": "orders", "x-muster": {"size": "32m"}}})
-    check(C.app("shop/named/db")["networks"] == [{"mode": "none"}] and C.running("shop/named/pg")[0]["id"] == task, "the next change corrects it, and restarts nothing")
+    check(muster("operator", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
+    check(C.running("shop/named/pg")[0]["id"] == task, "the conversion restarts nothing")
     if not cluster.IS_SHORT:
         apply("shop/back", {"db": {**SERVICE, "volumes": ["rows:/data"]}}, volumes=volumes)
         apply("shop/back", renamed, volumes=volumes)
