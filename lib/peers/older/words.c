@@ -86,13 +86,6 @@ const char *plug_older_refusal(long status, const char *message)
     return status == 409 && names_force ? PLUG_ACTIVE_RUNS : "";
 }
 
-const char *plug_older_unknown_in(const char *fault)
-{
-    return strstr(fault, "apps have no such member") != NULL     ? "apps"
-           : strstr(fault, "groups have no such member") != NULL ? "groups"
-                                                                 : "";
-}
-
 const char *plug_older_why_kind(const char *why)
 {
     return has_beginning(why, "waits for ")             ? "wait"
@@ -105,11 +98,6 @@ const char *plug_older_run_detail(const char *reason)
     const char *colon = strstr(reason, ": ");
     return colon != NULL && has_beginning(reason, "The task has failed on ") ? colon + 2
                                                                              : NULL;
-}
-
-bool plug_older_lacks_secrets_dir(const char *misfit)
-{
-    return strstr(misfit, "--secrets_dir") != NULL;
 }
 
 bool plug_is_marathon_pattern_fault(const char *fault)

@@ -26,13 +26,10 @@ uint8_t plug_older_plain_end(const char *message, uint16_t *out);
 
 /* Return the code (peers/refusal.h) of an answer with this status and message, or "". */
 const char *plug_older_refusal(long status, const char *message);
-/* Return "apps" or "groups" if the fault says that these have no such member, or "". */
-const char *plug_older_unknown_in(const char *fault);
 /* Return the member `why_kind` of a task with this `why`: "wait", "check" or "". */
 const char *plug_older_why_kind(const char *why);
 /* Return the member `detail` of a run with this reason, or NULL. */
 const char *plug_older_run_detail(const char *reason);
-bool plug_older_lacks_secrets_dir(const char *misfit);
 
 /* Muster repeats Marathon's words for a text that does not match its pattern. Marathon
  * has no code for this fault, so these words serve as the code in all versions. */
