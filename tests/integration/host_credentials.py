@@ -19,7 +19,6 @@ from howto import Page
 from registry import PASSWORD, busybox, login, redirecting_registry, save_image
 
 PAGE = Page("passwords.md")
-UPGRADE_NOTES = Page("upgrade.md")
 
 
 class Site:
@@ -289,7 +288,7 @@ def hosts_change_over_by_themselves():
         check("would lock out a2." in s.run("credential", "end-shared", code=5), "the command names the host that needs the shared credential")
         s.agent("a2")
         wait(lambda: "credential end-shared" in str(s.get("/muster/status", "advice")), "the status advises the command", every=0.3)
-        UPGRADE_NOTES.run("end-shared", **s.shell())
+        PAGE.run("end-shared", **s.shell())
         wait(lambda: [s.status_for(shared, m) for m in ("m1", "m2")] == [401, 401], "all masters refuse the shared credential")
 
         a_hand_made_credential_still_works(s)
