@@ -93,7 +93,7 @@ static const char *const members[] = {
 
 /* Checks names that the user has typed against the JSON members of an app definition.
  * Check a path such as "mem" or "container.volumes". Fail if the part before the first
- * dot or bracket is not a member of an app. Marathon and older masters ignore unknown
+ * dot or bracket is not a member of an app. Marathon ignores unknown
  * members even with strict=true, so without this check a change with a misspelled name
  * would seem to have succeeded. `current` is the app's definition, or NULL. */
 static int check_member(const json_t *current, const char *path, struct mu_error *err)

@@ -6,7 +6,6 @@
 #include <muster/buf.h>
 
 #include "base/alloc.h"
-#include "peers/older/words.h"
 
 const char *cli_text(const json_t *object, const char *name)
 {
@@ -82,12 +81,6 @@ bool cli_row_is_service(const json_t *row)
 {
     return !json_is_true(json_object_get(row, "holdsOnly")) &&
            !json_is_true(json_object_get(row, "retired"));
-}
-
-const char *cli_why_kind(const json_t *task)
-{
-    const char *kind = cli_text(task, "why_kind");
-    return kind[0] != '\0' ? kind : plug_older_why_kind(cli_text(task, "why"));
 }
 
 char *cli_joined(const json_t *array)

@@ -24,7 +24,5 @@ bool cli_is_below(const char *id, const char *group);
 void cli_keep_below(json_t *rows, const char *group, const char *const *members);
 /* False for a row of /muster/apps that only owns volumes. */
 bool cli_row_is_service(const json_t *row);
-/* The kind of a task's member `why`: "wait", "check" and so on. */
-const char *cli_why_kind(const json_t *task);
 
 #endif

@@ -44,7 +44,7 @@ json_t *cli_guards_encode(const struct cli_arguments *args)
             (void)json_array_append_new(names, json_string(name));
         }
     }
-    /* An older leader refuses `allow`, but accepts `force`. */
+    /* `force` includes all that `allow` can name. */
     bool is_needed = json_array_size(names) > 0 && !cli_has(args, CLI_FORCE);
     return is_needed ? json_incref(names) : NULL;
 }

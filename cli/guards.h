@@ -8,9 +8,6 @@
 
 #include "cli/arguments.h"
 
-#define CLI_OLD_GUARDS_HINT                                                              \
-    "An older leader cannot skip a single guard, and needs --force."
-
 /* True if the user has given the guard's flag, or --force. */
 bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard);
 /* The same for the guard with this value of `allow`. */

@@ -112,7 +112,9 @@ char *cli_plain_fault(const char *member, const json_t *detail)
 {
     const char *text = sentence_of_fault(member, detail);
     const char *kind = cli_text(detail, "unknownIn"), *rest = strchr(text, '.');
-    if (kind[0] == '\0' || rest == NULL) {
+    const char *sent =
+        json_string_value(json_array_get(json_object_get(detail, "errors"), 0));
+    if (kind[0] == '\0' || rest == NULL || text != sent) {
         return mu_xstrdup(text);
     }
     /* The API says "member" in this sentence, and the manual says "field". */

@@ -339,7 +339,7 @@ static int collect_changes(struct cli_session *s,
 }
 
 /* Give `current` a null for each field of the master's plugins that it lacks. Returns
- * false if there is none, as with an older master. */
+ * false if there is none, as with Marathon. */
 static bool learn_fields(struct cli_session *s, json_t *current)
 {
     struct cli_reply r;

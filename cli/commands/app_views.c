@@ -1,5 +1,5 @@
 /* See app_views.h. The rows have the form of Muster's own API
- * (docs/reference/muster-api.md). An older master cannot fill all members, so some lines
+ * (docs/reference/muster-api.md). Marathon cannot fill all members, so some lines
  * can be missing. */
 #include "cli/commands/app_views.h"
 
@@ -343,7 +343,7 @@ static void say_reservation(struct cli_session *s, const json_t *row)
     }
 }
 
-/* Print the sentence that says why the app is in its state. Older masters do not send
+/* Print the sentence that says why the app is in its state. Marathon does not send
  * this sentence. In that case, print what the app waits for. */
 static void say_why(struct cli_session *s, const json_t *row)
 {
@@ -612,7 +612,7 @@ int cli_app_why(struct cli_session *s)
     json_t *failures = json_object_get(row, "failures");
     const char *state = cli_text(row, "status");
     if (s->wants_json) {
-        /* "O*" leaves out a member that an older master does not have. */
+        /* "O*" leaves out a member that Marathon does not have. */
         cli_print_json(s, json_pack("{s:s, s:s, s:s, s:O*, s:O*, s:O*, s:O*}", "id", id,
                                     "status", state, "why", cli_text(row, "why"),
                                     "waiting", waiting, "failures", failures, "fields",
@@ -648,7 +648,7 @@ int cli_app_why(struct cli_session *s)
     return CLI_DONE;
 }
 
-/* An older master has only the times of the versions. */
+/* Marathon has only the times of the versions. */
 static int list_times(struct cli_session *s, const char *id)
 {
     mu_auto_free char *encoded = cli_encode_app(id);
@@ -794,7 +794,7 @@ static const char *health_of(const json_t *row)
     if (json_is_false(healthy)) {
         return "unhealthy";
     }
-    if (strcmp(cli_why_kind(row), "check") == 0) {
+    if (cli_is(row, "why_kind", "check")) {
         return "check fails";
     }
     return json_is_true(healthy) ? "healthy" : NULL;

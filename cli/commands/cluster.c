@@ -1,5 +1,5 @@
 /* See cluster.h. Only the commands for nodes need Muster's own API. The other commands
- * also work with an older master, which has only Marathon's. */
+ * also work with Marathon itself. */
 #include "cli/commands/cluster.h"
 
 #include <string.h>
@@ -56,10 +56,6 @@ static void say_causes(struct cli_session *s, const json_t *status)
 {
     enum { BRIEF_CAUSES = 20 };
     const json_t *causes = json_object_get(status, "causes");
-    if (causes == NULL) { /* a leader before 0.5.0 */
-        say_remarks(s, "Problems", json_object_get(status, "problems"));
-        return;
-    }
     bool wants_details = cli_has(&s->args, CLI_DETAILS);
     int64_t omitted = cli_integer(status, "causes_omitted");
     size_t hidden = 0, i;
@@ -106,8 +102,6 @@ static void say_masters(struct cli_session *s,
     json_array_foreach (json_object_get(status, "masters"), i, one) {
         mu_auto_free char *version = format_version(one);
         char age[CLI_AMOUNT_TEXT];
-        /* A master of an older version reports no status to its leader, so it is not
-         * listed. */
         if (!cli_is(one, "status", wanted)) {
             continue;
         }
@@ -248,7 +242,7 @@ int cli_status(struct cli_session *s)
     struct cli_reply r;
     json_t *answer = NULL;
     cli_client_limit_leader_wait(s->client, STATUS_WAIT_MS);
-    /* cli_get() would report an error if an older master does not have this path. */
+    /* cli_get() would report an error if the server does not have this path. */
     int status = cli_ask(s, "GET", "/muster/status?wait=false", NULL, &r);
     cli_client_reset_patience(s->client);
     if (status == CLI_UNREACHABLE && s->url_source != NULL) {
@@ -269,11 +263,6 @@ int cli_status(struct cli_session *s)
         return status;
     }
     if (json_is_object(json_object_get(answer, "leader"))) {
-        /* A leader before 0.4.0 leaves these problems to its clients. */
-        if (!json_is_true(json_object_get(answer, "problems_complete"))) {
-            cli_add_service_problems(s, json_object_get(answer, "problems"));
-            cli_add_job_problems(s, json_object_get(answer, "problems"));
-        }
         cli_add_advice(s, answer);
     }
     if (s->wants_json) {
@@ -308,7 +297,7 @@ static int percent_used(const json_t *disk, const char *used, const char *all)
     return size > 0 ? 100 - (int)(100 * (size - cli_number(disk, used)) / size) : 0;
 }
 
-/* Returns "" if the agent has not reported, or is of an older version. */
+/* Returns "" if the agent has not reported. */
 static const char *format_available(const json_t *node, char out[CLI_AMOUNT_TEXT])
 {
     const json_t *bytes = json_object_get(node, "mem_available");
@@ -330,7 +319,7 @@ static void add_disk_use(struct cli_table *t, const json_t *node)
         }
     }
     char size[CLI_AMOUNT_TEXT];
-    if (fullest == NULL) { /* the agent has not reported, or is of an older version */
+    if (fullest == NULL) { /* the agent has not reported */
         cli_table_add(t, CLI_PLAIN, "");
     } else {
         cli_table_addf(t, CLI_PLAIN, "%d%% of %s", most,
@@ -402,7 +391,7 @@ int cli_node_list(struct cli_session *s)
         {.title = "ATTRIBUTES", .can_shrink = true},
     };
     json_t *answer;
-    /* Marathon's API has no list of agents, so an older master cannot answer this. */
+    /* Marathon's API has no list of agents. */
     int status = cli_view_own(s, "/muster/nodes", &answer);
     if (status != CLI_DONE) {
         return status;
@@ -414,7 +403,7 @@ int cli_node_list(struct cli_session *s)
     json_t *dead = json_object_get(answer, "unreachable");
     json_t *nodes = json_array();
     (void)json_array_extend(nodes, json_object_get(answer, "nodes"));
-    (void)json_array_extend(nodes, dead); /* fails if an older master has no such list */
+    (void)json_array_extend(nodes, dead);
     struct cli_table t;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     size_t i;

@@ -41,8 +41,7 @@ static const char *format_time(int64_t seconds, char out[CLI_AMOUNT_TEXT])
 }
 
 /* Returns whether the data is kept. */
-static bool
-tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_keep)
+static bool tell_volume(struct cli_session *s, const char *id, const json_t *row)
 {
     char time[CLI_AMOUNT_TEXT];
     int64_t seconds = cli_integer(row, "keptSeconds");
@@ -50,9 +49,6 @@ tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_k
         seconds > 0
             ? mu_xasprintf("Its data is kept for %s, unless the disk runs low on space.",
                            format_time(seconds, time))
-        : !can_keep
-            ? mu_xstrdup(
-                  "Its data is destroyed at once, because this master keeps nothing.")
         : json_object_get(row, "keptSeconds") != NULL
             ? mu_xasprintf("Its data is destroyed at once. %s", cli_text(row, "notKept"))
             : mu_xstrdup("Its host is unreachable, so it is unknown whether its data "
@@ -64,17 +60,10 @@ tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_k
 
 static int tell_persistent(struct facts *f, const char *id)
 {
-    mu_auto_free char *query = cli_encode(id), *encoded = cli_encode_app(id);
+    mu_auto_free char *query = cli_encode(id);
     mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=%s", query);
     struct cli_reply r;
     int status = cli_ask(f->s, "GET", path, NULL, &r);
-    bool can_keep = r.status != 404;
-    if (status == CLI_DONE && !can_keep) {
-        /* Older masters list the volumes only with their app. */
-        mu_auto_free char *older = mu_xasprintf("/muster/apps%s", encoded);
-        cli_reply_release(&r);
-        status = cli_ask(f->s, "GET", older, NULL, &r);
-    }
     if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         cli_hint(f->s,
                  "%s has persistent volumes, and their data may be destroyed at once. "
@@ -86,11 +75,10 @@ static int tell_persistent(struct facts *f, const char *id)
     size_t i;
     json_t *row;
     json_array_foreach (json_object_get(r.json, "volumes"), i, row) {
-        /* Leave out data that is no longer the app's. The state "kept" does not tell
-         * that, because older masters use it for idle volumes. */
+        /* Leave out data that is no longer the app's. */
         if (json_object_get(row, "keptUntil") == NULL &&
             !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown")) {
-            is_kept = tell_volume(f->s, id, row, can_keep) || is_kept;
+            is_kept = tell_volume(f->s, id, row) || is_kept;
             f->has_any = true;
         }
     }

@@ -98,8 +98,7 @@ static int operate(struct cli_session *s, json_t *call)
     struct cli_reply r;
     int status = cli_ask(s, "POST", "/muster/operator", call, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s,
-                  "'muster %s' needs a newer master, or one that has 'muster' in --api.",
+        cli_error(s, "'muster %s' needs a master that has 'muster' in --api.",
                   s->command->name);
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
@@ -158,7 +157,7 @@ static void put_reasons(const json_t *tasks, struct mu_buf *out)
             may_finish ? mu_xasprintf("The drain waits for a run of the job %s. To stop "
                                       "it now: muster job stop %s",
                                       job, job)
-            : strcmp(cli_why_kind(task), "wait") == 0
+            : cli_is(task, "why_kind", "wait")
                 ? mu_xasprintf("%s %s", name, why)
                 : mu_xasprintf("%s is %s%s%s", name, state, why[0] != '\0' ? ": " : "",
                                why);
@@ -331,34 +330,17 @@ static json_t *drain_call(const struct cli_session *s, const char *id)
     return json_pack("{s:s, s:o}", "type", "DRAIN_AGENT", "drain_agent", parameters);
 }
 
-/* An older master would accept a deadline and ignore it. Only masters that know deadlines
- * list unreachable agents. */
 static int check_deadline(struct cli_session *s)
 {
-    bool is_forced = cli_has(&s->args, CLI_FORCE);
-    if (is_forced && cli_has(&s->args, CLI_DEADLINE)) {
+    if (cli_has(&s->args, CLI_FORCE) && cli_has(&s->args, CLI_DEADLINE)) {
         cli_error(s, "--force means --deadline=0s, so give only one of them.");
         return CLI_USAGE;
     }
-    if (!is_forced && !cli_has(&s->args, CLI_DEADLINE)) {
-        return CLI_DONE;
-    }
-    json_t *answer;
-    int status = cli_view_own(s, "/muster/nodes", &answer);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    if (json_object_get(answer, "unreachable") == NULL) {
-        cli_error(s, "%s needs a newer master. The drain has not begun.",
-                  is_forced ? "--force" : "--deadline");
-        status = CLI_FAILED;
-    }
-    json_decref(answer);
-    return status;
+    return CLI_DONE;
 }
 
 /* Name the volumes that become unavailable, and return whether there are any. Kept
- * volumes matter only if the node is removed. An older master does not list volumes. */
+ * volumes matter only if the node is removed. */
 static bool say_losses(struct cli_session *s, const char *id, bool is_removal)
 {
     bool has_any = false;

@@ -283,11 +283,6 @@ int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
     int opened = cli_upgrade_open(s->client, path, "muster-exec", &e.u, &err);
     if (opened < 0) {
         cli_error(s, "%s", err.text);
-        if (opened == MU_E_NOT_FOUND && more[0] != '\0') {
-            cli_hint(s,
-                     "--detach, --user, --env and --workdir need Docker, and an agent of "
-                     "version 0.4.0 or later.");
-        }
         cli_upgrade_close(&e.u);
         return s->wishes != NULL ? CLI_FAILED : CLI_NOT_RUN;
     }

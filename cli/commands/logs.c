@@ -280,9 +280,7 @@ static void refuse_source(struct source *so, const struct cli_stream_end *end)
     if (l->status != CLI_DONE) {
         /* Another source has already printed an error. */
     } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 || end->message[0] == '\0') {
-        cli_error(
-            l->s,
-            "Reading logs needs a newer master, or one that has 'muster' in --api.");
+        cli_error(l->s, "Reading logs needs a master that has 'muster' in --api.");
     } else {
         cli_error(l->s, "%s: %s", so->task, end->message);
     }

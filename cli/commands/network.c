@@ -20,8 +20,8 @@ ask_network(struct cli_session *s, const char *method, const char *path, json_t 
     struct cli_reply r;
     int status = cli_ask(s, method, path, NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "This master has no private network. It is of an older version, or "
-                     "lacks 'services' in --api.");
+        cli_error(s, "This master has no private network. It lacks "
+                     " 'services' in --api.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);

@@ -191,10 +191,6 @@ static bool store(struct copy *c, const char *id, json_t *list)
         note(c, status);
     } else if (cli_reply_is_good(&r)) {
         c->copied += json_array_size(json_object_get(r.json, "versions"));
-    } else if (r.status == 405) {
-        cli_error(c->s, "The leading master is too old to store older versions of apps.");
-        note(c, CLI_FAILED);
-        c->is_over = true;
     } else if (drop_refused(c->s, &r, list) > 0) {
         note(c, CLI_FAILED);
         is_partial = json_array_size(list) > 0;

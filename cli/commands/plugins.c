@@ -76,7 +76,7 @@ int cli_plugin_list(struct cli_session *s)
     cli_print_table(s, &t);
     if (unknown > 0) {
         cli_hint(s, "The plugins of a process are unknown if it is away, has just "
-                    "started, is older than 0.6.0, or lacks 'muster' in --api. Only an "
+                    "started, or lacks 'muster' in --api. Only an "
                     "administrator sees those of agents.");
     }
     return CLI_DONE;

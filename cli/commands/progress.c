@@ -126,7 +126,7 @@ static const json_t *failure_of(struct follow *f, const json_t *app)
                : NULL;
 }
 
-/* Say what the app waits for, in the words of Muster's own API. Older masters have only
+/* Say what the app waits for, in the words of Muster's own API. Marathon has only
  * the text of the deployment. The caller frees the result. */
 static char *explain(struct follow *f, const json_t *deployment)
 {
@@ -170,7 +170,7 @@ static int report_signed_out(struct follow *f)
     return CLI_FAILED;
 }
 
-/* The deployment is over or paused. An older master does not know how it has ended. */
+/* The deployment is over or paused. Marathon does not know how it has ended. */
 static int look_at_outcome(struct follow *f)
 {
     struct cli_answer answer = {0};
@@ -269,7 +269,6 @@ static void report_readiness(struct cli_session *s, const json_t *outcome)
     }
 }
 
-/* An older leader does not say, so the command waits for the end. */
 static bool only_watch_is_left(struct follow *f)
 {
     mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", f->deployment);
@@ -527,16 +526,13 @@ void cli_explain_rollback(struct cli_session *s, const json_t *rollback)
     mu_strings_release(&lines);
 }
 
-/* f has followed a rollback to its end. An older leader names no versions. */
+/* f has followed a rollback to its end. */
 static void explain_undone(const struct follow *f)
 {
     enum { APPS_SHOWN = 30 }; /* each needs a request */
     json_t *versions = json_object_get(f->outcome, "versions"), *number;
     const char *id;
     size_t shown = 0;
-    if (f->outcome != NULL && versions == NULL) {
-        cli_explain_rollback(f->s, NULL);
-    }
     json_object_foreach (versions, id, number) {
         if (shown++ == APPS_SHOWN) {
             cli_hint(f->s,
@@ -850,8 +846,6 @@ static void allow_fewer_ports(const struct follow *f)
         mu_xasprintf("/muster/deployments/%s/allow-fewer-ports", f->deployment);
     if (cli_ask(f->s, "POST", path, NULL, &r) != CLI_DONE) {
         cli_hint(f->s, "Warning: --allow-fewer-ports has not reached the leader.");
-    } else if (cli_reply_has_no_route(&r) || r.status == 405) {
-        cli_hint(f->s, "Warning: --allow-fewer-ports needs a leader of version 0.6.0.");
     } else if (!cli_reply_is_good(&r) && r.status != 404) { /* 404: it is over */
         cli_hint(f->s, "Warning: --allow-fewer-ports has no effect. %s",
                  cli_text(r.json, "message"));

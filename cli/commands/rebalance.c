@@ -206,7 +206,7 @@ int cli_rebalance(struct cli_session *s)
                                                         : "/muster/rebalance",
                          NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "'muster rebalance' needs a newer master, or one that has 'muster' "
+        cli_error(s, "'muster rebalance' needs a master that has 'muster' "
                      "in --api.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE) {

@@ -71,8 +71,7 @@ static int look_at_images(void *arg)
             cli_reply_release(&reply);
             return status;
         }
-        const char *message = reply.status == 200 ? "The agent needs version 0.6.0."
-                                                  : cli_text(reply.json, "message");
+        const char *message = cli_text(reply.json, "message");
         (void)json_object_set_new(obstacle, "message", json_string(message));
         if (reply.status != 202) {
             if (!json_is_true(json_object_get(reply.json, "native"))) {

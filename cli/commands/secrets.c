@@ -166,26 +166,23 @@ static const json_t *deployed_row(const json_t *secrets, const json_t *row)
     return cli_find(secrets, "name", copy);
 }
 
-json_t *cli_secret_user_ids(const json_t *secrets, const json_t *row)
+json_t *cli_secret_user_ids(const json_t *row)
 {
     const json_t *users = json_object_get(json_object_get(row, "variable"), "users");
     if (users != NULL) {
         return json_deep_copy(users);
     }
-    /* A leader before 0.6.0 names the users of a variable only at its copy. */
-    const json_t *deployed = deployed_row(secrets, row);
     json_t *ids = json_array();
-    (void)json_array_extend(ids, json_object_get(deployed, "apps"));
-    (void)json_array_extend(ids, json_object_get(deployed, "jobs"));
+    (void)json_array_extend(ids, json_object_get(row, "apps"));
+    (void)json_array_extend(ids, json_object_get(row, "jobs"));
     return ids;
 }
 
-char *
-cli_secret_users(const struct cli_session *s, const json_t *secrets, const json_t *row)
+char *cli_secret_users(const struct cli_session *s, const json_t *row)
 {
     size_t i;
     json_t *id;
-    json_auto_t *ids = cli_secret_user_ids(secrets, row), *app_ids = json_array(),
+    json_auto_t *ids = cli_secret_user_ids(row), *app_ids = json_array(),
                 *job_ids = json_array();
     json_array_foreach (ids, i, id) {
         bool is_app = json_is_string(id) && json_string_value(id)[0] == '/';
@@ -302,7 +299,7 @@ print_secrets(struct cli_session *s, const json_t *secrets, const json_t *rows)
                 ? mu_xasprintf("variable %s of %.*s", parsed.key, parsed.project_len,
                                name)
                 : NULL;
-        mu_auto_free char *users = cli_secret_users(s, secrets, secret);
+        mu_auto_free char *users = cli_secret_users(s, secret);
         mu_auto_free char *outdated =
             cli_joined(json_object_get(deployed_row(secrets, secret), "outdated"));
         has_variables |= variable != NULL;
@@ -357,8 +354,7 @@ static int check_variable_unused(struct cli_session *s, const char *name)
     json_auto_t *listing = NULL;
     int status = cli_get(s, "/muster/secrets", &listing);
     const json_t *secrets = json_object_get(listing, "secrets");
-    mu_auto_free char *users =
-        cli_secret_users(s, secrets, cli_find(secrets, "name", name));
+    mu_auto_free char *users = cli_secret_users(s, cli_find(secrets, "name", name));
     if (status != CLI_DONE || users[0] == '\0') {
         return status;
     }

@@ -17,10 +17,9 @@ int cli_secret_delete(struct cli_session *s);
 
 /* Return a new list of the apps and jobs that use a row of `secrets`, the list of GET
  * /muster/secrets. */
-json_t *cli_secret_user_ids(const json_t *secrets, const json_t *row);
+json_t *cli_secret_user_ids(const json_t *row);
 /* The same as text, which the caller frees. */
-char *
-cli_secret_users(const struct cli_session *s, const json_t *secrets, const json_t *row);
+char *cli_secret_users(const struct cli_session *s, const json_t *row);
 
 /* Read one line from the terminal, which has the settings `before`, without showing it.
  * Returns the exit status. */

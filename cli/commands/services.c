@@ -146,21 +146,6 @@ void cli_say_titled(struct cli_session *s, const char *title, const json_t *text
     }
 }
 
-void cli_add_service_problems(struct cli_session *s, json_t *problems)
-{
-    json_t *answer = problems != NULL ? ask_for_services(s, "view=problems") : NULL;
-    json_t *found = problems_of_answer(answer);
-    for (size_t i = 0; i < json_array_size(found) && i < STATUS_PROBLEMS_MAX; i++) {
-        (void)json_array_append(problems, json_array_get(found, i));
-    }
-    if (json_array_size(found) > STATUS_PROBLEMS_MAX) {
-        (void)json_array_append_new(
-            problems, json_string("'muster service list' shows more problems."));
-    }
-    json_decref(found);
-    json_decref(answer);
-}
-
 /* The command has its result, so a master that does not answer this is no error. */
 static json_t *peek_at(struct cli_session *s, const char *path)
 {

@@ -14,8 +14,6 @@ int cli_service_list(struct cli_session *s);
 void cli_add_services(struct cli_session *s, json_t *row);
 /* Print that member, which may be NULL, among the facts of `app show`. */
 void cli_say_services(struct cli_session *s, const json_t *services);
-/* Append a sentence for each problem of a service or of a host that routes traffic. */
-void cli_add_service_problems(struct cli_session *s, json_t *problems);
 /* Add the member `advice` to a cluster's status: sentences about facts that are no
  * faults. */
 void cli_add_advice(struct cli_session *s, json_t *status);

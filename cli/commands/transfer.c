@@ -25,7 +25,7 @@
 #include "cli/session.h"
 #include "cli/user_files.h"
 
-/* Older masters leave out each part that an `embed` does not name. */
+/* Marathon leaves out each part that an `embed` does not name. */
 #define ALL_DEFINITIONS                                                                  \
     "/v2/"                                                                               \
     "groups?embed=group.groups&embed=group.apps&embed=group.pods&embed=group.apps."      \
@@ -218,8 +218,7 @@ static void classify(struct plan *p, const struct cli_collection *present, bool 
     }
 }
 
-/* Keep the master's list of the members that do not take effect. An older master has no
- * such list, and names a few members in the headers of its answer. */
+/* Keep the master's list of the fields that do not take effect. */
 static void take_warnings(struct plan *p, const struct cli_reply *r)
 {
     (void)json_array_extend(p->warnings, json_object_get(r->json, "warnings"));
@@ -548,8 +547,7 @@ static int enforce_last(struct cli_session *s, const struct plan *p)
         json_t *body = json_pack("{s:b}", "enforceRole", true);
         struct cli_reply r;
         status = cli_ask(s, "PATCH", path, body, &r);
-        /* Older masters have no PATCH for groups. */
-        if (status == CLI_DONE && (r.status == 422 || r.status == 405)) {
+        if (status == CLI_DONE && r.status == 422) {
             say_not_enforced(s, id);
         } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
             status = cli_reply_explain(s, &r);
@@ -573,13 +571,6 @@ static int create_groups(struct cli_session *s, const struct plan *p)
             is_enforced_last(p, group) ? NULL : json_object_get(p->c.enforcing, group));
         struct cli_reply r;
         int status = cli_ask(s, "POST", "/v2/groups", body, &r);
-        /* Older masters refuse the member, and the apps can run without it. */
-        if (status == CLI_DONE && r.status == 422 &&
-            json_object_del(body, "enforceRole") == 0) {
-            say_not_enforced(s, group);
-            cli_reply_release(&r);
-            status = cli_ask(s, "POST", "/v2/groups", body, &r);
-        }
         json_decref(body);
         /* 409 means that the group already exists. */
         if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 409) {

@@ -383,7 +383,7 @@ static int confirm_replacements(struct importing *m, const json_t *secrets)
     {
         const json_t *row =
             verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
-        mu_auto_free char *users = cli_secret_users(v->s, secrets, row);
+        mu_auto_free char *users = cli_secret_users(v->s, row);
         bool differs = false;
         int status =
             users[0] != '\0' ? verb_compare_variable(v, value, &differs) : CLI_DONE;
@@ -545,17 +545,6 @@ static int record_import(struct importing *m, const json_t *before)
     int status = verb_stored_list(v, &secrets);
     if (status != CLI_DONE) {
         return status;
-    }
-    bool is_env_file = json_object_get(m->env_files, m->import_path) != NULL;
-    /* Only a leader that tells the kinds of secrets can show a record. */
-    if (json_object_get(json_array_get(secrets, 0), "kind") == NULL) {
-        if (is_env_file) {
-            cli_hint(v->s,
-                     "Warning: The leader is older than version 0.6.0, so the variables "
-                     "do not take the place of %s in 'env_file'. Keep the file.",
-                     m->path);
-        }
-        return CLI_DONE;
     }
     const char *key = cmp_import_key(m->r, m->import_path);
     const json_t *row = verb_stored_row(v, secrets, PLUG_IMPORTED_FILES, key);

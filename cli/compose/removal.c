@@ -147,34 +147,6 @@ static json_t *encode_names(const struct mu_strings *names)
     return list;
 }
 
-/* Version 0.4.0 can only delete a whole project. */
-static int remove_with_old_leader(struct verb *v,
-                                  const json_t *project,
-                                  bool is_whole,
-                                  const struct mu_strings *volumes)
-{
-    size_t i;
-    const json_t *row;
-    json_array_foreach (json_object_get(project, "volumes"), i, row) {
-        const char *name = cli_text(row, "path");
-        is_whole &= plug_is_listed(volumes, name) &&
-                    !plug_compose_is_bind(cli_volume_row_kind(row));
-    }
-    if (!is_whole) {
-        cli_error(v->s,
-                  "Nothing is changed, because a leader older than 0.5.0 would also "
-                  "delete bind mounts, volumes or services that Docker Compose keeps.");
-        cli_hint(v->s, "Upgrade the masters, or leave out --volumes. To delete the whole "
-                       "project with all its data, use --remove-project.");
-        return CLI_CONFLICT;
-    }
-    /* A later release may have added a service or a volume. */
-    json_auto_t *order =
-        json_pack("{s:s, s:I}", "action", "delete", "expect",
-                  (json_int_t)cli_integer(json_object_get(project, "release"), "number"));
-    return cli_project_order(v->s, v->group, order);
-}
-
 int verb_remove(struct verb *v,
                 const json_t *project,
                 const struct verb_selection *selection)
@@ -186,14 +158,8 @@ int verb_remove(struct verb *v,
     if (v->outline != NULL || !selection->is_whole) {
         (void)json_object_set_new(order, "services", encode_names(&selection->paths));
     }
-    bool is_known = false;
     if (status == CLI_DONE) {
-        status = cli_project_knows_action(v->s, v->group, "remove", &is_known);
-    }
-    if (status == CLI_DONE) {
-        status = is_known
-                     ? cli_project_order(v->s, v->group, order)
-                     : remove_with_old_leader(v, project, selection->is_whole, &volumes);
+        status = cli_project_order(v->s, v->group, order);
     }
     mu_strings_release(&volumes);
     return status;

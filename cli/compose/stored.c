@@ -45,7 +45,7 @@ static int confirm_removal(struct verb *v,
     bool is_used = false;
     for (size_t i = 0; i < count; i++) {
         const json_t *row = verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, names[i]);
-        mu_auto_free char *users = cli_secret_users(v->s, secrets, row);
+        mu_auto_free char *users = cli_secret_users(v->s, row);
         if (users[0] != '\0') {
             cli_hint(v->s,
                      "Warning: %s is used by %s. The next deploy needs a value for it, "
@@ -103,7 +103,7 @@ static void print_variables(struct verb *v, const json_t *secrets, const json_t 
         const char *name = plug_project_secret_parse(cli_text(row, "name")).key;
         json_auto_t *paths = verb_import_paths(v, secrets, name);
         mu_auto_free char *files = cli_joined(paths);
-        mu_auto_free char *users = cli_secret_users(v->s, secrets, row);
+        mu_auto_free char *users = cli_secret_users(v->s, row);
         cli_table_add(&table, CLI_PLAIN, name);
         cli_table_add(&table, CLI_PLAIN,
                       cli_format_age(cli_text(row, "set"), rt_clock_wall_ms(), age));
@@ -129,8 +129,8 @@ static int list_variables(struct verb *v)
             const char *name = plug_project_secret_parse(cli_text(row, "name")).key;
             (void)json_array_append_new(
                 list, json_pack("{sssssoso}", "name", name, "set", cli_text(row, "set"),
-                                "users", cli_secret_user_ids(secrets, row),
-                                "imported_from", verb_import_paths(v, secrets, name)));
+                                "users", cli_secret_user_ids(row), "imported_from",
+                                verb_import_paths(v, secrets, name)));
         }
         cli_print_json(v->s, json_pack("{so}", "variables", list));
     } else if (json_array_size(rows) == 0) {

@@ -167,7 +167,7 @@ int verb_store_variables(struct verb *v,
         const char *change = row != NULL ? "replaced" : "stored";
         cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
         if (has_changed) {
-            mu_auto_free char *users = cli_secret_users(v->s, secrets, row);
+            mu_auto_free char *users = cli_secret_users(v->s, row);
             is_used |= users[0] != '\0';
             warn_of_copies(v, secrets, values, value->key);
         }

@@ -66,7 +66,7 @@ static int ask(struct cli_session *s,
         out->json = json_loadb(mu_buf_str(&answer.body), answer.body.len,
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
         out->refusal = answer.refusal;
-        cli_refusal_complete(&out->refusal, out->status, cli_text(out->json, "message"));
+        cli_refusal_complete(&out->refusal, cli_text(out->json, "message"));
         s->lacks_route = cli_reply_has_no_route(out);
     } else if (status == -ECANCELED) {
         result = CLI_INTERRUPTED;
@@ -207,7 +207,7 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     const char *message = cli_text(r->json, "message");
     if (cli_reply_has_no_route(r)) {
         cli_error(s, "%s has no such page.", cli_client_shown_url(s->client));
-        cli_hint(s, "It is an older master, a master without the needed plugin in --api "
+        cli_hint(s, "It is a master without the needed plugin in --api "
                     "or --frameworks, or not a Muster server.");
         return CLI_FAILED;
     }

@@ -18,7 +18,6 @@
 #include "cli/fields.h"
 #include "os/beyond_posix.h"
 #include "peers/defaults_header.h"
-#include "peers/older/words.h"
 #include "peers/refusal.h"
 #include "peers/versions.h"
 #include "system/clock.h"
@@ -266,10 +265,15 @@ void cli_refusal_read(struct cli_refusal *r, const char *line, size_t len)
     }
 }
 
-void cli_refusal_complete(struct cli_refusal *r, long status, const char *message)
+void cli_refusal_complete(struct cli_refusal *r, const char *message)
 {
-    if (r->s[0] == '\0') {
-        (void)snprintf(r->s, sizeof(r->s), "%s", plug_older_refusal(status, message));
+    static const char *const rows[][2] = {{"URI not found", PLUG_NO_ROUTE},
+                                          {"Object is not valid", PLUG_NOT_VALID},
+                                          {"Invalid JSON", PLUG_NOT_READABLE}};
+    for (size_t i = 0; i < MU_COUNT_OF(rows) && r->s[0] == '\0'; i++) {
+        if (strncmp(message, rows[i][0], strlen(rows[i][0])) == 0) {
+            (void)snprintf(r->s, sizeof(r->s), "%s", rows[i][1]);
+        }
     }
 }
 

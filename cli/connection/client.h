@@ -39,8 +39,8 @@ struct cli_refusal {
 };
 /* Take the code from one line of an answer's head, as libcurl passes it. */
 void cli_refusal_read(struct cli_refusal *r, const char *line, size_t len);
-/* Call this when the answer is complete, because an older master sends no code. */
-void cli_refusal_complete(struct cli_refusal *r, long status, const char *message);
+/* Call this when the answer is complete, because Marathon sends no code. */
+void cli_refusal_complete(struct cli_refusal *r, const char *message);
 
 /* The port of Mesos refuses in plain text. Turn such a body into {"message": ...}, which
  * the port of Marathon sends. `type` is the Content-Type, or NULL. A 404 stays as it is,

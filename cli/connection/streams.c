@@ -188,7 +188,7 @@ static void end(struct cli_streams *ss, struct cli_stream *st, CURLcode code)
     cli_refusal_to_json(e.status, type, &st->refusal);
     json_t *json = json_loadb(mu_buf_str(&st->refusal), st->refusal.len, 0, NULL);
     e.message = code == CURLE_OK ? cli_text(json, "message") : curl_easy_strerror(code);
-    cli_refusal_complete(&e.refusal, e.status, e.message);
+    cli_refusal_complete(&e.refusal, e.message);
     /* The response may be empty, or a proxy may have closed it before the first byte. The
      * caller still needs the offset, to continue from there. */
     if (e.status == 200 && (code == CURLE_OK || st->offset >= 0)) {

@@ -75,7 +75,7 @@ int cli_view_apps(struct cli_session *s, const char *group, json_t **out)
         rows = status == CLI_DONE ? convert(answer, "apps", cli_row_of_app) : NULL;
     }
     if (status == CLI_DONE) {
-        /* Always filter by group here, because an older master cannot do it. */
+        /* Always filter by group here, because Marathon cannot do it. */
         if (group != NULL) {
             keep_group(rows, group);
         }
@@ -320,8 +320,7 @@ int cli_view_own(struct cli_session *s, const char *path, json_t **out)
 {
     int status = get_own(s, path, out);
     if (status == CLI_DONE && *out == NULL) {
-        cli_error(s,
-                  "'muster %s' needs a newer master, or one that has 'muster' in --api.",
+        cli_error(s, "'muster %s' needs a master that has 'muster' in --api.",
                   s->command->name);
         return CLI_FAILED;
     }

@@ -35,11 +35,11 @@ int cli_ask_about_app(struct cli_session *s,
                       const char *path,
                       struct cli_reply *r);
 /* Read a path that only Muster's own API has. If the master lacks that API, the error
- * says that this command needs a newer master. */
+ * says that this command needs it. */
 int cli_view_own(struct cli_session *s, const char *path, json_t **out);
 
 /* Converts answers of Marathon's API to the objects ("rows") that Muster's own API
- * returns for apps and tasks. Older masters have only Marathon's API. A row lacks the
+ * returns for apps and tasks. Marathon has only its own API. A row lacks the
  * members for which Marathon's answer has no data. These functions do no I/O. */
 
 /* Convert an app of /v2/apps. The caller owns the result. */

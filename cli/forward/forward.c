@@ -118,7 +118,7 @@ static struct way *open_way(struct forwarding *f, struct obstacle *o)
     if (w->upgraded.lacks_route) {
         o->status = 501;
         (void)mu_fail(&o->err, rc,
-                      "The task's agent cannot forward ports. It needs version 0.4.0 and "
+                      "The task's agent cannot forward ports. It needs "
                       "the plugin extension_forward, which --no-forward switches off.");
     }
     if (rc < 0) {

@@ -80,7 +80,7 @@ static int call(struct reboot *r,
         answer.status,
         rc == 0 ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL) : NULL,
         answer.refusal};
-    cli_refusal_complete(&reply.refusal, reply.status, cli_text(reply.json, "message"));
+    cli_refusal_complete(&reply.refusal, cli_text(reply.json, "message"));
     mu_buf_release(&answer.body);
     (void)json_array_append_new(r->answers, reply.json); /* NULL is left out */
     *out = rc == 0 && cli_reply_is_good(&reply) ? reply.json : NULL;

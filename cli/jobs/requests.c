@@ -10,7 +10,6 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "peers/older/words.h"
 #include "peers/refusal.h"
 
 char *cli_job_path(const char *job, const char *run, const char *rest)
@@ -44,7 +43,7 @@ static int refuse_unknown_job(struct cli_session *s, const char *job, const json
 int cli_job_explain(struct cli_session *s, const char *job, const struct cli_reply *r)
 {
     if (cli_reply_has_no_route(r)) {
-        cli_error(s, "Jobs need a newer master, or one that has 'jobs' in --api and in "
+        cli_error(s, "Jobs need a master that has 'jobs' in --api and in "
                      "--frameworks.");
         return CLI_FAILED;
     }
@@ -126,8 +125,7 @@ void cli_job_name_options(struct cli_reply *r)
 const char *cli_run_brief_reason(const json_t *run)
 {
     const char *reason = cli_text(run, "reason"), *detail = cli_text(run, "detail");
-    detail = detail[0] != '\0' ? detail : plug_older_run_detail(reason);
-    return detail != NULL ? detail : reason;
+    return detail[0] != '\0' ? detail : reason;
 }
 
 bool cli_run_is_active(const json_t *run)

@@ -401,32 +401,3 @@ int cli_job_show(struct cli_session *s)
 }
 
 /* ---- muster status ---- */
-
-void cli_add_job_problems(struct cli_session *s, json_t *problems)
-{
-    struct cli_reply r = {0};
-    size_t i, count = 0;
-    json_t *job;
-    if (problems != NULL) {
-        (void)cli_ask(s, "GET", "/muster/jobs", NULL, &r); /* no answer lists no jobs */
-    }
-    json_array_foreach (json_object_get(r.json, "jobs"), i, job) {
-        const json_t *run = json_object_get(job, "lastRun");
-        bool is_missed = cli_is(run, "status", "MISSED");
-        /* The user of `job run` has seen the failure, and no later run would mend it. */
-        if ((is_missed || cli_is(run, "status", "FAILED")) &&
-            !json_is_true(json_object_get(job, "once")) && ++count <= JOB_PROBLEMS_MAX) {
-            (void)json_array_append_new(
-                problems,
-                json_sprintf("The last run of the job %s %s. %s", cli_text(job, "id"),
-                             is_missed ? "was missed" : "has failed",
-                             cli_text(run, "reason")));
-        }
-    }
-    if (count > JOB_PROBLEMS_MAX) {
-        (void)json_array_append_new(
-            problems, json_sprintf("'muster job list' shows %zu more such jobs.",
-                                   count - JOB_PROBLEMS_MAX));
-    }
-    cli_reply_release(&r);
-}

@@ -14,8 +14,5 @@ int cli_print_runs_of_job(struct cli_session *s, const char *id);
 /* Print the schedule, the next times and the notes of a job as the master describes it.
  */
 void cli_say_job_times(struct cli_session *s, const json_t *job);
-/* For `muster status`: append a sentence on each stored job whose last run has failed or
- * was missed. A master without jobs adds nothing. `problems` may be NULL. */
-void cli_add_job_problems(struct cli_session *s, json_t *problems);
 
 #endif

@@ -118,10 +118,7 @@ static void on_merged_line(const struct cli_log_line *line)
     if (line->wall_ms == 0 && !m->has_missed_times &&
         (w->shows_times || w->since_ms != 0 || w->until_ms != 0)) {
         m->has_missed_times = true;
-        cli_hint(m->s,
-                 "Warning: Lines of %s have no time, and are all shown. Agents before "
-                 "version 0.4.0 have kept none.",
-                 t->name);
+        cli_hint(m->s, "Warning: Lines of %s have no time, and are all shown.", t->name);
     }
     if (line->wall_ms != 0 && (line->wall_ms < w->since_ms ||
                                (w->until_ms != 0 && line->wall_ms > w->until_ms))) {

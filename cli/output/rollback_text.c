@@ -29,13 +29,6 @@ void cli_rollback_lines(const json_t *rollback,
                         struct mu_strings *out)
 {
     static const char pin[] = "secretVersions.";
-    if (rollback == NULL) {
-        mu_strings_add(
-            out, "Warning: The leader is older than version 0.4.0, so everything is "
-                 "rolled back: also 'backup', 'reachableFrom', 'allowFrom' and the "
-                 "values of secrets. 'muster app versions APP' shows the changes.");
-        return;
-    }
     MU_AUTO_BUF(members, NAMES_BYTES_MAX);
     MU_AUTO_BUF(secrets, NAMES_BYTES_MAX);
     MU_AUTO_BUF(kept, NAMES_BYTES_MAX);

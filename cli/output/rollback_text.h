@@ -8,7 +8,7 @@
 #include <muster/app.h>
 
 /* Append the lines for an object of GET /muster/versions/ID that has `changes`, `kept`
- * and `warnings`. NULL: an older leader has no such object. */
+ * and `warnings`. It may be NULL. */
 void cli_rollback_lines(const json_t *rollback,
                         bool uses_compose_keys,
                         struct mu_strings *out);

@@ -10,8 +10,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-#define APPROVALS_OFF                                                                    \
-    "Approvals are off: the master has --no-approvals, or is older than 0.4.0."
+#define APPROVALS_OFF "Approvals are off: the master has --no-approvals."
 
 /* Returns like cli_ask_plugin(). */
 static json_t *

@@ -66,11 +66,10 @@ int cli_user_password(struct cli_session *s)
         cli_error(s, "Give the old and the new password, as two lines of UTF-8.");
         return CLI_USAGE;
     }
-    json_auto_t *answer =
-        cli_ask_plugin(s, "POST", "/muster/people/password", body,
-                       "This master is older than 0.4.0, or has no users. An admin can "
-                       "run 'muster user set NAME --reset'.",
-                       &status);
+    json_auto_t *answer = cli_ask_plugin(s, "POST", "/muster/people/password", body,
+                                         "This master has no users. An admin can "
+                                         "run 'muster user set NAME --reset'.",
+                                         &status);
     if (answer != NULL) {
         cli_say(s, "The password is changed, and all your sessions are signed out. Sign "
                    "in again with 'muster login'.");

@@ -12,7 +12,7 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 
-#define QUOTAS_MISSING "Quotas need Muster 0.5.0 or later on the masters."
+#define QUOTAS_MISSING "Quotas need 'muster' in the masters' --api."
 
 static const struct quota_kind {
     const char *name;

@@ -34,8 +34,7 @@ static char *project_path(const char *id, const char *query)
 
 int cli_project_refuse_off(struct cli_session *s)
 {
-    cli_error(s, "The leading master knows no projects. It needs version 0.4.0 or later, "
-                 "without --no-projects.");
+    cli_error(s, "The leading master knows no projects. Start it without --no-projects.");
     cli_hint(s, "Until then, name each app, as in 'muster app scale APP 0'.");
     return CLI_FAILED;
 }
@@ -325,38 +324,13 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     cli_status_line_begin(&o.line, s, NULL);
     int status = cli_wait(&o.line, send_project_order, &o);
     cli_status_line_clear(&o.line);
-    if (status == CLI_DONE && o.reply.status == 400 && allowed == NULL &&
-        json_object_del(order, "keepImages") == 0) {
-        cli_hint(s,
-                 "Warning: The leader is older than 0.5.0, so this restart deploys the "
-                 "newest image of each tag.");
-        status = cli_wait(&o.line, send_project_order, &o);
-        cli_status_line_clear(&o.line);
-    }
     if (status == CLI_DONE && cli_reply_is_good(&o.reply)) {
         status = report_project_order(&o);
     } else if (status == CLI_DONE || status == CLI_TIMED_OUT) {
         status = explain_project_reply(s, &o.reply);
-        if (o.reply.status == 400 && allowed != NULL) {
-            cli_hint(s, CLI_OLD_GUARDS_HINT);
-        }
     }
     cli_status_line_release(&o.line);
     cli_reply_release(&o.reply);
-    return status;
-}
-
-int cli_project_knows_action(struct cli_session *s,
-                             const char *id,
-                             const char *action,
-                             bool *out)
-{
-    struct cli_reply r;
-    mu_auto_free char *path = project_path(id, "");
-    json_auto_t *order = json_pack("{s:s, s:b}", "action", action, "dryRun", true);
-    int status = cli_ask(s, "POST", path, order, &r);
-    *out = r.status != 400;
-    cli_reply_release(&r);
     return status;
 }
 
@@ -385,7 +359,6 @@ int cli_project_act(struct cli_session *s,
     json_auto_t *order = json_pack("{s:s, s:o*}", "action", action, "services", services);
     if (strcmp(action, "restart") == 0) {
         (void)json_object_set_new(order, "keepImages", json_true());
-        /* An older leader refuses this field, so it is sent only on request. */
         if (cli_has(&s->args, VERB_KEEP_DEPENDENTS)) {
             (void)json_object_set_new(order, "keepDependents", json_true());
         }

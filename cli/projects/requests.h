@@ -35,11 +35,6 @@ int cli_project_act(struct cli_session *s,
 int cli_project_order(struct cli_session *s, const char *id, json_t *order);
 /* Fail if the user may not change a project with this id, whether or not it exists. */
 int cli_project_check_permission(struct cli_session *s, const char *id);
-/* Ask the leader with a dry run. */
-int cli_project_knows_action(struct cli_session *s,
-                             const char *id,
-                             const char *action,
-                             bool *out);
 
 /* What the leader says about the images of a project. Zeroed: nothing. */
 struct cli_image_table {
@@ -49,8 +44,7 @@ struct cli_image_table {
 int cli_project_images(struct cli_session *s,
                        const char *id,
                        struct cli_image_table *out);
-/* The `digest` and `pulled` of a service or job with this image name, or NULL. A leader
- * of 0.5.0 does not tell whether the service has that name. */
+/* The `digest` and `pulled` of a service or job with this image name, or NULL. */
 const json_t *
 cli_image_table_user(const struct cli_image_table *t, const char *image, const char *id);
 void cli_image_table_release(struct cli_image_table *t);

@@ -75,7 +75,6 @@ static char *without_numbers(const char *text)
     return copy;
 }
 
-/* The status of 0.4.0 has no keys for its problems. */
 static bool is_known_problem(const json_t *known, const char *text)
 {
     mu_auto_free char *wanted = without_numbers(text);
@@ -106,11 +105,6 @@ void cli_settle_list_problems(struct cli_session *s, const json_t *status)
     const json_t *row, *causes = json_object_get(status, "causes");
     json_array_foreach (causes, i, row) {
         cli_hint(s, "Problem: %s", cli_text(row, "text"));
-    }
-    /* A leader before 0.5.0 does not group them. */
-    const json_t *problems = causes == NULL ? json_object_get(status, "problems") : NULL;
-    json_array_foreach (problems, i, row) {
-        cli_hint(s, "Problem: %s", json_is_string(row) ? json_string_value(row) : "");
     }
 }
 

@@ -199,15 +199,6 @@ static int check_packages(struct cli_remotes *all, size_t index)
     return status == CLI_DONE ? CLI_REMOTE_STEP(h, "simulate", packages) : status;
 }
 
-/* Older agents lack the runtime, and older masters place no Docker task on it. */
-static int check_native_version(struct cli_remotes *all, size_t index)
-{
-    struct cli_remote *h = all->hosts.v[index];
-    return CLI_REMOTE_STEP(
-        h, "check_native",
-        cli_remote_result(h, needs_package(h) ? "package" : "version"));
-}
-
 static int connect_to_host(struct cli_remotes *all, size_t index)
 {
     return cli_remotes_add(all, all->s->args.words.v[index]);
@@ -247,11 +238,6 @@ static int check_all_hosts(struct cli_remotes *all)
     }
     if (status == CLI_DONE) {
         status = check_each_host(all, check_packages);
-    }
-    for (size_t i = 0; status == CLI_DONE && i < all->hosts.count; i++) {
-        if (becomes_native(all->hosts.v[i])) {
-            return check_each_host(all, check_native_version);
-        }
     }
     return status;
 }

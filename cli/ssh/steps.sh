@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The steps that `muster setup` and `muster upgrade` run as root on a host. remote.c sends this file and one call to bash's standard input.
-# Each step can be repeated, and works with the package of 0.4.0. Results are lines "@NAME VALUE". Errors go to standard error.
+# Each step can be repeated, and works with the previous release's package. Results are lines "@NAME VALUE". Errors go to standard error.
 set -euo pipefail
 umask 022
 export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/snap/bin DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
@@ -158,10 +158,6 @@ step_simulate() { # step_simulate PACKAGES, in which "muster" is the uploaded fi
     output=$("${apt[@]}" --simulate --no-install-recommends install "${packages[@]}" 2>&1) || fail "$(explain_simulation "$output")"
 }
 
-step_check_native() { # step_check_native VERSION
-    dpkg --compare-versions "$1" ge 0.6 || fail "Native hosts need Muster 0.6.0 or later on all hosts, not $1. Name a newer --package, and run 'muster upgrade' for an existing cluster."
-}
-
 step_discard() { rm -rf "${staged%/*}"; }
 
 # ---- changes ----
@@ -227,8 +223,7 @@ step_init() { # step_init ADDRESS NAME
     rm -f $founding $native
 }
 
-# A join binds its token to a secret claim (lib/join/join_tokens.h). Doing that in advance makes the token worthless to anybody else:
-# on the command line of 0.4.0, which takes it nowhere else, and after an interruption.
+# A join binds its token to a secret claim (lib/join/join_tokens.h). Doing that in advance makes the token worthless to anybody else after an interruption.
 step_claim() {
     if [ ! -e $secure/host.pem ] && [ ! -e $secure/joining ]; then
         mkdir -p $secure
@@ -255,20 +250,14 @@ step_invite() { # step_invite ROLE HOSTNAME CLAIM_DIGEST
 step_join() { # step_join ROLE URL TOKEN
     local runtime
     runtime=$(runtime_option)
-    if [[ $(muster help "$1" join) == *'TOKEN|-'* ]]; then
-        change muster "$1" join --timeout=5m ${runtime:+"$runtime"} -- "$2" - <<<"$3"
-    else
-        change muster "$1" join --timeout=5m -- "$2" "$3"
-    fi
+    change muster "$1" join --timeout=5m ${runtime:+"$runtime"} -- "$2" - <<<"$3"
     rm -f $native
 }
 
 # The cluster works without it, so a failure is a result.
 step_client_address() { # step_client_address NAME
     local output
-    if ! muster help master address >/dev/null 2>&1; then
-        result address_problem "That needs Muster 0.6.0. Run 'muster upgrade', and repeat this command."
-    elif output=$(muster master address --timeout=1m -- "$1" 2>&1); then
+    if output=$(muster master address --timeout=1m -- "$1" 2>&1); then
         result address_problem ""
     else
         result address_problem "$(grep -m 1 '^muster: ' <<<"$output" || echo "'muster master address' has failed.")"

@@ -204,7 +204,7 @@ const struct cli_command cli_area_apps[] = {
              "that depend on the deleted ones. If there are any, it asks for "
              "confirmation in a terminal. In a script, the command does not ask.\n\n"
              "Agents keep the data of persistent volumes for their --volume_retention, "
-             "and 'muster volume restore' restores it. Older Muster agents and Mesos "
+             "and 'muster volume restore' restores it. Mesos "
              "agents destroy the data immediately. The command says whether the data is "
              "kept or destroyed.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),

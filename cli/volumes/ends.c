@@ -66,15 +66,10 @@ static int post_orders(struct cli_end *e)
                  cli_text(r.json, "message"));
         e->must_be_idle = e->only_warns = false;
         status = post_orders(e);
-    } else if (status == CLI_DONE && e->task != NULL && cli_reply_has_no_route(&r)) {
-        cli_error(
-            e->s,
-            "To copy the files of a container, its agent needs version 0.4.0 or later.");
-        status = CLI_FAILED;
     } else if (status == CLI_DONE && e->task != NULL && r.status != 200) {
         status = cli_reply_explain(e->s, &r);
     } else if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(e->s, "The master or the agent on %s is too old to copy files.",
+        cli_error(e->s, "The master or the agent on %s lacks 'muster' in --api.",
                   cli_text(e->volume, "host"));
         status = CLI_FAILED;
     } else if (status == CLI_DONE && r.status == 403 && e->is_optional) {

@@ -361,7 +361,6 @@ int cli_volume_operate(struct cli_session *s)
         cli_error(s, "The arguments are not valid UTF-8.");
         return CLI_USAGE;
     }
-    /* A master of 0.3.0 refuses these members, also when they are false. */
     if (cli_has(&s->args, CLI_ACCEPT_SIZE)) {
         (void)json_object_set_new(order, "acceptSize", json_true());
     }

@@ -124,10 +124,6 @@ int cli_origins_restore(struct cli_session *s, json_t *out_operations, json_t *o
     if (status != CLI_DONE) {
         return status;
     }
-    if (json_object_get(all, "former") == NULL) {
-        cli_error(s, "A restore into another app needs version 0.4.0 on all masters.");
-        return CLI_FAILED;
-    }
     add_counterparts(json_object_get(all, "instances"), from, to, pairs);
     add_counterparts(json_object_get(all, "former"), from, to, pairs);
     if (json_object_size(pairs) == 0) {

@@ -45,7 +45,7 @@ int cli_replaced_keep(struct cli_session *s,
     } else if (keeps_no_files(&r) || cli_skips_guard(&s->args, GUARD_FILE_ROLLBACK)) {
         cli_hint(s, "Warning: A rollback will not restore the files of %s. %s",
                  cli_text(folder, "folder"),
-                 r.status == 404 ? "The master is older than 0.4.0, or has --no-folders."
+                 r.status == 404 ? "The master has --no-folders."
                                  : cli_text(r.json, "message"));
     } else {
         cli_error(s, "%s on %s: %s", cli_text(folder, "folder"), cli_text(volume, "host"),

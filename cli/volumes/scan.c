@@ -361,7 +361,7 @@ static void scan_directory(struct cli_scan *scan,
     MU_VEC_RELEASE(&all);
 }
 
-/* Version 0.3.0 too sends a folder of which git ignores every file. */
+/* A directory of which git ignores every file is sent too. */
 static void mark_extras(struct cli_scan *scan)
 {
     bool has_counted = false;

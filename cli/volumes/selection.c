@@ -17,7 +17,6 @@ static const json_t *volume_entries(const json_t *app)
     return json_object_get(json_object_get(app, "container"), "volumes");
 }
 
-/* A leader before 0.5.0 does not tell the name in the file. */
 const char *cli_selection_name_in_file(const struct cli_selection *selection,
                                        const char *owner,
                                        const char *volume)

@@ -45,8 +45,8 @@ static int request_stage_step(struct cli_stage *stage, const char *step, json_t 
     } else if (cli_reply_is_good(&r)) {
         stage->number = cli_integer(r.json, "stage");
         stage->capacity = cli_integer(r.json, "capacity");
-    } else if (r.status == 400 || r.status == 404) {
-        stage->number = 0; /* the leader is older than 0.5.0, or has --no-folders */
+    } else if (r.status == 404) {
+        stage->number = 0; /* the leader has --no-folders */
     } else if (r.status == 501) {
         give_up_stage(stage, cli_text(r.json, "message"));
     } else {

@@ -436,7 +436,7 @@ def apps_are_imported_from_a_running_marathon():
         server.server_close()
 
 
-def commands_read_members_and_only_without_them_the_words_of_0_2():
+def commands_read_fields_and_only_the_words_of_marathon():
     class Master(http.server.BaseHTTPRequestHandler):
         def answer(self):
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -453,11 +453,13 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
         def log_message(self, *args):
             pass
 
-    def refusal(status, code, older):
-        return (status, code, {"message": "Other words: x"}), (status, None, {"message": older}), (status, None, {"message": "Other words: x"})
+    def refusal(status, code, of_marathon=None):
+        """Each response, and whether the command must act on it. Marathon sends no code."""
+        return [((status, code, {"message": "Other words: x"}), True), ((status, None, {"message": "Other words: x"}), False),
+                *([((status, None, {"message": of_marathon}), True)] if of_marathon else [])]
 
-    def member(status, make, name, value, text, older):
-        return [(status, None, make(one)) for one in ({name: value, text: "other words"}, {text: older}, {text: "other words"})]
+    def member(status, make, name, value, text):
+        return [((status, None, make({name: value, text: "other words"})), True), ((status, None, make({text: "other words"})), False)]
 
     def fault(one):
         return {"details": [{**one, "path": "/definitions(0)/image", "errors": [one["errors"]]}]}
@@ -468,21 +470,20 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
     rows = [("app create -", "has no such page", refusal(404, "no-route", "URI not found: /v2/apps")),
             ("app create -", "has refused the definition", refusal(422, "not-valid", "Object is not valid")),
             ("app create -", "cannot read the definition", refusal(400, "not-readable", "Invalid JSON")),
-            ("app create -", "fields are unknown:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
-            (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
+            ("app create -", "fields are unknown:\n  x\n", refusal(400, "unknown-member")),
+            (f"task logs {task}", "needs a master that has", refusal(404, "no-route", "URI not found: /muster")),
             ("network", "has no private network", refusal(404, "no-route", "URI not found: /muster/network")),
             ("history", "keeps no history", refusal(404, "no-route", "URI not found: /muster/timeline")),
-            ("job delete j", "with --force", refusal(409, "active-runs", "The job 'j' has active runs. Wait for them, stop them, or delete the job with force=true.")),
-            ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors", "Muster's apps have no such member.")),
-            ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit", "the agent on h has no --secrets_dir")),
-            (f"task show {task}", "Health     check fails", member(200, lambda one: {"state": "running", **one}, "why_kind", "check", "why", "a health check fails: no")),
-            ("job runs j", "  no disk", member(200, lambda one: {"runs": [{"id": "1", "status": "FAILED", **one}]}, "detail", "no disk", "reason",
-                                               "The task has failed on h: no disk"))]
+            ("job delete j", "with --force", refusal(409, "active-runs")),
+            ("diff -f -", "Write container:", member(422, fault, "unknownIn", "apps", "errors")),
+            ("apply -f - --detach", "needs the secret p", member(200, misfit, "misfitKind", "secrets_dir", "misfit")),
+            (f"task show {task}", "Health     check fails", member(200, lambda one: {"state": "running", **one}, "why_kind", "check", "why")),
+            ("job runs j", "  no disk", member(200, lambda one: {"runs": [{"id": "1", "status": "FAILED", **one}]}, "detail", "no disk", "reason"))]
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Master) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         try:
             for command, words, answers in rows:
-                for server.answer, is_known in zip(answers, (True, True, False)):
+                for server.answer, is_known in answers:
                     done = subprocess.run([cluster.MUSTER, *command.split()], capture_output=True, text=True, timeout=60, input='{"id": "a", "cmd": "x"}',
                                           env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{server.server_port}"})
                     check((words in done.stdout + done.stderr) == is_known, f"muster {command} acts on {server.answer}", done)
@@ -700,4 +701,4 @@ if __name__ == "__main__":
                  a_deployment_shows_what_it_waits_for, a_blocked_drain_shows_what_each_app_waits_for, a_drain_continues_after_its_agent_is_killed_and_restarted,
                  escape_codes_in_app_definitions_do_not_reach_the_terminal, export_and_import_copy_apps_groups_and_versions, apps_are_imported_from_a_running_marathon,
                  events_are_printed_live, output_is_followed_until_the_task_ends, task_exec_runs_programs_in_the_container_of_a_task, shells_complete_ids,
-                 secrets_are_typed_or_piped_and_released, only_requests_need_libcurl, commands_read_members_and_only_without_them_the_words_of_0_2)
+                 secrets_are_typed_or_piped_and_released, only_requests_need_libcurl, commands_read_fields_and_only_the_words_of_marathon)

@@ -117,7 +117,7 @@ class Site:
                      % base64.b64encode(":".join(login).encode()))
         lines = link.makefile("rb")
         check(b" 101 " in list(iter(lines.readline, b"\r\n"))[0], "the feed opens")
-        link.sendall(json.dumps({"type": "hello", "id": agent_id, **more}).encode() + b"\n")
+        link.sendall(json.dumps({"type": "hello", "id": agent_id, "passwords": True, **more}).encode() + b"\n")
         return lines
 
 

@@ -64,16 +64,16 @@ def a_master_without_the_extension_stops_additions(c, leader, standby):
         wait(lambda: c.named_leader(standby), "the standby is back")
         # The role is wrong, so nothing is added before the leader has seen the standby.
         for path in "/muster/users", "/muster/tokens":
-            wanted = f":{standby.port} is of an older version" if flags else "'role' must"
+            wanted = f":{standby.port} has other flags" if flags else "'role' must"
             wait(lambda: wanted in str(request(leader.api, "POST", path, {"name": "x"})), wanted)
         if flags:
             leader.stop()
             c.wait_ready()
             leader.start()
             wait(lambda: c.named_leader(leader) == standby.port, "the master without the extension leads")
-            wait(lambda: "older version" in str(request(leader.api, "GET", "/v2/apps", headers=bearer("mu_" + "1" * 73))), "a token gets the reason")
+            wait(lambda: "other flags" in str(request(leader.api, "GET", "/v2/apps", headers=bearer("mu_" + "1" * 73))), "a token gets the reason")
             said = send(leader.api, "POST", "/muster/session", '{"principal": "ann", "secret": "x"}', {}, "127.0.0.99")
-            check(said[0] == 403 and b"older version" in said[1], "a user gets the reason", said)
+            check(said[0] == 403 and b"other flags" in said[1], "a user gets the reason", said)
     expect(409, standby.api, "POST", "/muster/people/login", {"secret": "s" * 32}, STRANGER)
 
 

@@ -20,7 +20,7 @@ class Host:
         while self.reader.readline().strip():
             pass
         if self.status == 101:
-            self.say(type="hello", **(hello or {"id": "gate", "gateway": True, "http_port": 80}))
+            self.say(type="hello", **(hello or {"id": "gate", "gateway": True, "passwords": True, "http_port": 80}))
             threading.Thread(target=self.follow, daemon=True).start()
 
     def say(self, **line):
@@ -93,6 +93,9 @@ def the_table_follows_definitions_kills_and_a_new_leader():
             for name, endpoints in (("side", []), ("main", [{"name": "db", "hostPort": 0, "labels": {"VIP_0": "/db:5432"}}]))]})
         c.wait_quiet()
         host = join(c)
+        old = Host(c.port, id="old", gateway=True, http_port=80)
+        wait(lambda: "would ignore the passwords" in c.processes[0].log.read_text(), "a gateway that knows no passwords is cut off")
+        check(old.status == 101 and not old.table, "it has got no table", old.table)
         wait(lambda: len(host.instances("up")) == 4, "the tasks that were there before the host are up")
         found = sorted((e["service"], e["ip"], e["port"]) for i in host.instances("up") for e in i["endpoints"])
         check(found[1:3] == sorted(("/web", "127.0.0.1", t["ports"][0]) for t in c.tasks("web")) and

@@ -199,7 +199,7 @@ CALL = re.compile(r"(?<![\w.>])(" + "|".join(sorted(BANNED, key=len, reverse=Tru
 
 # Programs read members, and people read sentences. Only these files may search a text for two words.
 MAY_MATCH_WORDS = {
-    "lib/peers/older/words.c": "Muster 0.2.0 and older",
+    "lib/peers/older/words.c": "Mesos, Marathon, and stored status updates",
     "lib/records/migrate/outcomes.c": "records of earlier releases",
     # The others match the texts of other programs.
     "cli/translate/mounts.c": "the PEM header of a private key",

@@ -12,13 +12,13 @@ const searches = [
   `Literal[regex.pattern=${TWO_WORDS}]`,
   `BinaryExpression[operator=/^[!=]==?$/] > Literal[value=${TWO_WORDS}]`,
   `SwitchCase > Literal.test[value=${TWO_WORDS}]`,
-].map((selector) => ({ selector, message: "Read a member, not a sentence. Matching for older leaders belongs in text/older.ts." }));
+].map((selector) => ({ selector, message: "Read a member, not a sentence. Words that have no field belong in text/wording.ts." }));
 
 export default tseslint.config(...tseslint.configs.recommendedTypeChecked, {
   languageOptions: { parserOptions: { project: process.env.TS_PROJECT } },
   plugins: { "react-hooks": hooks },
   rules: { ...hooks.configs.recommended.rules, "react-hooks/exhaustive-deps": "error" },
 }, {
-  ignores: ["text/older.ts", "text/commands.ts"],
+  ignores: ["text/wording.ts", "text/commands.ts"],
   rules: { "no-restricted-syntax": ["error", ...searches] },
 });

@@ -61,16 +61,9 @@ export const jobTests: [string, (w: { cluster: Cluster; page: Page }) => Promise
     }
   }],
 
-  ["the problem of a job is shown once, also after many other problems", async ({ cluster, page }) => {
-    const status = (await cluster.ask("GET", "/muster/status")) as { problems: string[] };
-    const problems = [...Array.from({ length: 12 }, (_, n) => `the disk ${n} is full`), ...status.problems];
-    await page.route("**/muster/status", (route) => route.fulfill({ json: { ...status, problems, causes: undefined } }));
-    try {
-      await page.goto(`${cluster.url}/ui/cluster`);
-      await page.getByText("The last run of the job migrate has failed.").waitFor();
-    } finally {
-      await page.unroute("**/muster/status");
-    }
+  ["the problem of a job is shown once", async ({ cluster, page }) => {
+    await page.goto(`${cluster.url}/ui/cluster`);
+    await page.getByText("The last run of the job migrate has failed.").waitFor();
     await page.goto(`${cluster.url}/ui/jobs`);
     await page.getByRole("button", { name: "Needs attention 1" }).waitFor();
   }],

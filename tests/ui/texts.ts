@@ -16,7 +16,7 @@ import { entryFor, hasDomain, hasRole, portsOf, withoutDomain } from "../../plug
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
 import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
-import { splitAtRuns } from "../../plugins/api/ui/page/text/older";
+import { splitAtRuns } from "../../plugins/api/ui/page/text/wording";
 import { bytesUsage, cpuUsage } from "../../plugins/api/ui/page/text/usage";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withoutTimes, withText } from "../../plugins/api/ui/page/text/output";
@@ -66,9 +66,9 @@ export const texts: [string, () => void][] = [
     const start = ["/a", "/b/c", "/d", "/e", "/f", "/g", "/h", "/i"].map((id) => ({ action: "start", app: id }));
     assert.equal(stepText(start.slice(0, 2)), "Start a, c");
     assert.equal(stepText([...start, { action: "StopApplication", app: "/x" }]), "Start a, c, d, e, f, g and 2 more. Stop x");
-    assert.equal(ownReason(app("/a", { why: "step 2 of 2: waits for /b/c" })), "");
-    assert.equal(ownReason(app("/a", { why: "step 2 of 2: 1 of 4 healthy" })), "1 of 4 healthy");
-    assert.equal(ownReason(app("/a", { why: "a check fails: no (h); step 2 of 2: waits for /b" })), "a check fails: no (h)");
+    assert.equal(ownReason(app("/a", { why: "step 2 of 2: waits for /b/c", why_lead: "step 2 of 2: waits for /b/c", wait_app: "/b/c" })), "");
+    assert.equal(ownReason(app("/a", { why: "step 2 of 2: 1 of 4 healthy", why_lead: "step 2 of 2: " })), "1 of 4 healthy");
+    assert.equal(ownReason(app("/a", { why: "a check fails: no (h); step 2 of 2: waits for /b", why_lead: "step 2 of 2: waits for /b", wait_app: "/b" })), "a check fails: no (h)");
   }],
   ["an instance without a good health check is not drawn as healthy", () => {
     const shown = (more: Partial<AppRow>) => kindsOf(app("/a", { instances: 4, ...more })).map(([kind, n]) => `${n} ${kind}`).join(", ");
@@ -134,7 +134,7 @@ export const texts: [string, () => void][] = [
     assert.equal(rollBackText(mixed).text, "This deployment creates /new, so the rollback deletes that app. The other apps return to their previous versions.");
     assert.equal(rollBackText({ ...mixed, steps: mixed.steps.slice(1) }).deletes, false);
     assert.equal(problemText({ path: "/fetch(0)/uri", text: "is missing" }), '"fetch[0].uri" is missing.');
-    assert.deepEqual(splitAtApps("2 apps are failing: /a/b, /c."), ["2 apps are failing: ", "/a/b", ", ", "/c", "."]);
+    assert.deepEqual(splitAtApps("2 apps are failing: /a/b, /c.", ["/a/b", "/c"]), ["2 apps are failing: ", "/a/b", ", ", "/c", "."]);
     assert.deepEqual(splitAtApps("The disk /var is full."), ["The disk /var is full."]);
   }],
   ["an app has a role if one of its entries has a check", () => {
@@ -315,9 +315,7 @@ export const texts: [string, () => void][] = [
     assert.equal(restored({ instances: 1 }, { instances: 5 }, true).instances, 5);
   }],
 
-  ["only canaries are promoted, and reasons name no commands", () => {
-    const watching = (why: string) => canPromote({ id: "d", step: 1, steps: [], phase: "watching", why });
-    assert.deepEqual([watching("/a: 1 of 1 canaries running"), watching("/canaries: 2 of 2 running")], [true, false]);
+  ["reasons name no commands", () => {
     assert.equal(withoutCommands("it is paused, until somebody runs 'muster deployment promote a' or 'muster deployment cancel a'. Why."), "it is paused. Why.");
   }],
 
@@ -356,7 +354,7 @@ export const texts: [string, () => void][] = [
       assert.deepEqual(pieces.filter((p) => p.job).map((p) => `${p.job} ${p.run ?? ""}`), links);
       assert.equal(pieces.map((p) => p.text).join(""), text);
     }
-    assert.equal(ownReason(app("/a", { why: `step 2 of 2: the job a, whose run ${run} has not started` })), `waits for the job a, whose run ${run} has not started`);
+    assert.equal(ownReason(app("/a", { why: `step 2 of 2: the job a, whose run ${run} has not started`, why_lead: "step 2 of 2: ", wait_kind: "job" })), `waits for the job a, whose run ${run} has not started`);
     assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-8b0c-9d3c-0d6f5a3b7e11"), "shop.backup");
     assert.equal(jobOfTask("shop_backup.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"), undefined);
   }],
@@ -364,11 +362,8 @@ export const texts: [string, () => void][] = [
   ["a job needs attention after a failure and while a run waits, but not while it waits for other jobs", () => {
     const rows: [Omit<Parameters<typeof verdictOf>[0], "id">, string, boolean][] = [
       [{ waitsFor: "The job waits for the next success of a." }, "new", false],
-      [{ waitsFor: "The job waits until the leader can read its schedule: no zone" }, "waiting", true],
       [{ activeRun: { status: "ACTIVE" }, lastRun: { status: "MISSED" } }, "running", true],
-      [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for its task to start on h1." } }, "starting", false],
       [{ activeRun: { status: "ACTIVE", waitsFor: "The run waits for h1, which is unreachable." } }, "waiting", true],
-      [{ lastRun: { status: "FAILED", reason: "A user has stopped the run." } }, "stopped", false],
       [{ lastRun: { status: "FAILED", reason: "Other words.", stoppedByUser: true } }, "stopped", false],
       [{ waitsFor: "Other words.", waitKind: "schedule" }, "waiting", true],
       [{ activeRun: { status: "ACTIVE", waitsFor: "Other words.", waitKind: "start" } }, "starting", false],

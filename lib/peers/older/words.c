@@ -5,10 +5,6 @@
 
 #include <muster/task.h>
 
-#include "peers/refusal.h"
-
-/* ---- exit statuses and hidden names ---- */
-
 /* If text begins with `words` and a number up to 255, return the rest of the text. */
 static const char *read_byte(const char *text, const char *words, uint16_t *out)
 {
@@ -63,44 +59,7 @@ uint8_t plug_older_plain_end(const char *message, uint16_t *out)
     return is_of_command ? MU_END_OF_COMMAND : MU_END_OF_CONTAINER;
 }
 
-/* ---- refusals, waits and releases ---- */
-
-static bool has_beginning(const char *text, const char *words)
-{
-    return strncmp(text, words, strlen(words)) == 0;
-}
-
-const char *plug_older_refusal(long status, const char *message)
-{
-    static const char *const rows[][2] = {
-        {"URI not found", PLUG_NO_ROUTE},    {"No agent", PLUG_NO_AGENT},
-        {"The task has no", PLUG_NO_OUTPUT}, {"Object is not valid", PLUG_NOT_VALID},
-        {"Invalid JSON", PLUG_NOT_READABLE}, {"Unknown member: ", PLUG_UNKNOWN_MEMBER},
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (has_beginning(message, rows[i][0])) {
-            return rows[i][1];
-        }
-    }
-    bool names_force = strstr(message, "delete the job with force=true") != NULL;
-    return status == 409 && names_force ? PLUG_ACTIVE_RUNS : "";
-}
-
-const char *plug_older_why_kind(const char *why)
-{
-    return has_beginning(why, "waits for ")             ? "wait"
-           : has_beginning(why, "a health check fails") ? "check"
-                                                        : "";
-}
-
-const char *plug_older_run_detail(const char *reason)
-{
-    const char *colon = strstr(reason, ": ");
-    return colon != NULL && has_beginning(reason, "The task has failed on ") ? colon + 2
-                                                                             : NULL;
-}
-
 bool plug_is_marathon_pattern_fault(const char *fault)
 {
-    return has_beginning(fault, "must fully match");
+    return strstr(fault, "must fully match") == fault;
 }

@@ -61,3 +61,8 @@ void migrate_run_reason(char *reason, char **quota, uint32_t *detail_at)
         memcpy(numbers, ".", sizeof("."));
     }
 }
+
+bool migrate_run_is_stopped_by_user(const char *reason)
+{
+    return reason != NULL && strstr(reason, "A user has stopped the run") == reason;
+}

@@ -21,5 +21,7 @@ uint32_t migrate_rollback(const struct mu_app *version, const char *reason);
 
 /* The three fields of a run's record. The record owns both texts, which may be NULL. */
 void migrate_run_reason(char *reason, char **quota, uint32_t *detail_at);
+/* For a run whose record lacks that field. reason may be NULL. */
+bool migrate_run_is_stopped_by_user(const char *reason);
 
 #endif

@@ -703,6 +703,10 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         !plug_speaks_for(l->feed->identities, l->principal, line->id)) {
         return "its credential is not that of the agent that it names";
     }
+    /* The feed is open to an agent that the leader refuses because of its version. */
+    if (line->type == SVC_LINE_HELLO && line->is_gateway && !line->checks_passwords) {
+        return "its gateway would ignore the passwords of domains";
+    }
     if (line->type == SVC_LINE_HELLO) {
         take_hello(l, line);
     } else if (line->type == SVC_LINE_APPLIED) {

@@ -393,7 +393,7 @@ void rlog_log_check_quorum(struct rlog_log *log, size_t listed)
     size_t reachable = v.members->count > 0 ? v.reachable_members : v.reachable;
     bool is_cut_off = log->writer != NULL && reachable < v.quorum && listed >= v.quorum;
     /* A leader can work without this log, and the other logs show whether it is cut off.
-     * This log alone loses members if masters are replaced under a leader of 0.2.0. */
+     * This log alone loses members if masters were replaced under a leader without it. */
     if (is_cut_off && !log->writer->is_recovered && strcmp(log->name, "plugins") == 0) {
         is_cut_off = false;
     }

@@ -154,7 +154,9 @@ static void the_reason_of_a_run_is_split_into_its_fields(void **state)
         assert_string_equal(reason, rows[i].reason);
         assert_string_equal(quota != NULL ? quota : "", rows[i].quota);
         assert_string_equal(detail_at > 0 ? reason + detail_at : "", rows[i].detail);
+        assert_false(migrate_run_is_stopped_by_user(reason));
     }
+    assert_true(migrate_run_is_stopped_by_user("A user has stopped the run by force."));
 }
 
 int main(void)

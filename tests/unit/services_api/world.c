@@ -656,6 +656,7 @@ void world_connect(int n)
                                          .has_names = true,
                                          .remembers = dialing->copy.is_complete,
                                          .is_gateway = true,
+                                         .checks_passwords = true,
                                          .http_port = 8080,
                                          .text = "ext"});
 }

@@ -242,7 +242,8 @@ run_record_decode(struct mu_jr *r, const struct mu_jv *o, struct jobs_run_record
     run->reason = mu_jr_strdup(r, o, "reason");
     uint32_t at = (uint32_t)mu_jr_uint(r, o, "detail_at", UINT32_MAX);
     run->detail_at = run->reason != NULL && at < strlen(run->reason) ? at : 0;
-    run->is_stopped_by_user = mu_jr_bool(r, o, "by_user");
+    run->is_stopped_by_user =
+        mu_jr_bool(r, o, "by_user") || migrate_run_is_stopped_by_user(run->reason);
     run->is_adopted = mu_jr_bool(r, o, "adopted");
     run->attempts = (uint32_t)mu_jr_uint(r, o, "attempts", UINT32_MAX);
     run->quota = mu_jr_strdup(r, o, "quota");

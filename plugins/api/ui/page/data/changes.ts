@@ -21,7 +21,7 @@ export function inUrl(id: string): string {
 export type Target = Pick<AppRow, "id" | "containers">;
 
 export const isPod = (definition: Definition): boolean => Array.isArray(definition.containers);
-export const versionsUrl = ({ id, containers }: Target): string => (containers === undefined ? `/v2/apps${inUrl(id)}/versions` : `/v2/pods${inUrl(id)}::versions`);
+const versionsUrl = ({ id, containers }: Target): string => (containers === undefined ? `/v2/apps${inUrl(id)}/versions` : `/v2/pods${inUrl(id)}::versions`);
 export const versionUrl = (app: Target, version: string): string => `${versionsUrl(app)}/${encodeURIComponent(version)}?embed=app.muster`;
 
 export async function change(method: string, path: string, body?: unknown, force = false): Promise<Started> {

@@ -1,4 +1,4 @@
-/* The domains of all apps. A leader before 0.6.0 refuses the request, and then none are known. */
+/* The domains of all apps. */
 import { useMemo } from "react";
 import type { Domain } from "../text/domains";
 import { SERVICES, useAnswer } from "./store";

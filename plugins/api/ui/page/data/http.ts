@@ -2,7 +2,7 @@
  * the class Failed, whose message says what to do. */
 
 import { withoutForce } from "../text/commands";
-import { isCommandFault, isPatternFault } from "../text/older";
+import { isCommandFault, isPatternFault } from "../text/wording";
 import { FROM_PAGE, takeFirst } from "./first";
 import { inRoot } from "./root";
 import { signedIn } from "./session";

@@ -1,4 +1,4 @@
-/* Objects of types.ts that the page also gets from older leaders, or puts together from other answers. */
+/* Objects of types.ts that the page puts together from other answers. */
 import type { AppRow, Deployment, ProjectRow, TaskRow, Version, VersionList } from "./types";
 
 type AtLeast<T, Names extends keyof T> = Partial<T> & Pick<T, Names>;

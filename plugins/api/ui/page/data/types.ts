@@ -1,5 +1,5 @@
 /* The objects of Muster's own API (/muster/...). scripts/generate-from-api writes this file
- * from the plugins' openapi.json. An older leader may leave out required members. */
+ * from the plugins' openapi.json. */
 
 /* The page keeps the members of a definition that it does not know. */
 export type Definition = Record<string, unknown> & { id?: string };
@@ -600,8 +600,8 @@ export interface Node {
   unreachable_since?: string; // When the agent was marked unreachable.
   silent_since?: string; // When the agent stopped responding.
   address_wait?: string; // Set while a drain waits for floating IPs to move.
-  runtimes?: string[]; // The agent's `--containerizers`. Missing for an agent before 0.6.0.
-  docker_tasks?: "engine" | "native" | "fallback" | "none"; // How the host runs tasks of the type `DOCKER`: in an engine (also while that is down), natively, natively only if no host with an engine can take the task, or not at all. Missing for an agent before 0.6.0.
+  runtimes?: string[]; // The agent's `--containerizers`.
+  docker_tasks?: "engine" | "native" | "fallback" | "none"; // How the host runs tasks of the type `DOCKER`: in an engine (also while that is down), natively, natively only if no host with an engine can take the task, or not at all.
   attributes: Record<string, string>; // Agent attributes, for constraints.
   total: Amounts; // Total resources for tasks.
   reserved: Amounts; // Resources allocated to tasks.
@@ -665,7 +665,7 @@ export interface MasterPlugins {
   masters: {
     hostname?: string; // Host name.
     port: number; // Mesos port.
-    plugins?: LoadedPlugin[]; // Missing if the master is away, has not responded yet, or is older than 0.6.0.
+    plugins?: LoadedPlugin[]; // Missing if the master is away or has not responded yet.
   }[]; // All masters. The leader comes first.
 }
 
@@ -840,7 +840,7 @@ export interface ImageFacts {
   built: boolean; // Whether `muster apply` built the image on that host.
   platform?: string; // Platform of the image, such as `linux/amd64`.
   digests?: string[]; // Repository digests of the image.
-  native?: boolean; // Confirms the request's `native`, which agents before 0.6.0 ignore.
+  native?: boolean; // Confirms the request's `native`.
 }
 
 export interface Session {

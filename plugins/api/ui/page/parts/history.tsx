@@ -12,7 +12,7 @@ import { Named } from "./names";
 import { FailureOf } from "./releases";
 
 /* The newest entries of the history, of one app or of all. One entry more than `limit` tells
- * that there are older ones. `history` is missing if the leader is too old to keep one. */
+ * that there are older ones. */
 export function useHistory(first: number, app?: string): { history?: History; limit: number; more: () => void } {
   const [limit, setLimit] = useState(first);
   const url = (n: number) => `/muster/history?${app === undefined ? "" : `app=${encodeURIComponent(app)}&`}limit=${n + 1}`;

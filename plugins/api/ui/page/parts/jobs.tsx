@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import type { Failed } from "../data/http";
 import { Link, toJob } from "../router";
 import { type State, STATES } from "../text/jobs";
-import { splitAtRuns, withAutomaticRetry } from "../text/older";
+import { splitAtRuns, withAutomaticRetry } from "../text/wording";
 import { Notice, Status } from "./basics";
 import { useServiceNames } from "./names";
 
@@ -23,7 +23,7 @@ export function NoAnswer({ error, isStale = false }: { error: Failed; isStale?: 
   if (error.status === 404 || error.status === 501) {
     return (
       <Notice tone="off" title="Jobs are not enabled in this cluster.">
-        <p>{error.status === 501 ? error.message : "The masters run an older version, or --api does not include the jobs plugin."}</p>
+        <p>{error.status === 501 ? error.message : "The masters' --api does not include the jobs plugin."}</p>
       </Notice>
     );
   }

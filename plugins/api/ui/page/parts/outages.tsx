@@ -18,10 +18,8 @@ export function OutageText({ text }: { text: string }) {
   );
 }
 
-/* A leader before 0.5.0 does not group its problems. */
 export function causesOf(status: ClusterStatus | undefined, severity: Cause["severity"]): Cause[] {
-  const all = status?.causes ?? status?.problems.map((text, n): Cause => ({ key: "", severity: n < status.outages ? "critical" : "warning", text, details: [] }));
-  return (all ?? []).filter((cause) => cause.severity === severity);
+  return (status?.causes ?? []).filter((cause) => cause.severity === severity);
 }
 
 export function Consequences({ cause }: { cause: Cause }) {

@@ -15,7 +15,7 @@ import { WithRuns } from "./jobs";
 import { LastLines } from "./lines";
 import { Named, ShownProject } from "./names";
 
-/* If id is null, nothing is requested. An older leader knows no outcomes. */
+/* If id is null, nothing is requested. */
 export const useOutcome = (id: string | null) => useAnswer<Outcome>(id === null ? null : `/muster/deployments/${encodeURIComponent(id)}`);
 
 export function Evidence({ traffic: { app, verdict, text }, namesApp = false }: { traffic: Traffic; namesApp?: boolean }) {

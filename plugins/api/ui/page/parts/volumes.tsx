@@ -67,8 +67,8 @@ function State({ volume: v }: { volume: Volume }) {
   );
 }
 
-/* An empty volume that stands for a path of the host. A leader before 0.6.0 sends no `kind`. */
-export const isPin = (v: Volume): boolean => (v.kind === undefined ? /^host-(.*-)?[0-9a-f]{8}$/.test(v.path) : v.kind === "pin");
+/* An empty volume that stands for a path of the host. */
+export const isPin = (v: Volume): boolean => v.kind === "pin";
 
 function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
   const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && !isPin(v) && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
@@ -98,7 +98,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
   const [isLong, setLong] = useState(false);
   const [question, setQuestion] = useState<[typeof Restore, Volume] | null>(null);
   const [Question, asked] = question ?? [];
-  /* An older leader knows no backups, and then the table says nothing about them. */
+  /* Without the extension `backups`, the table says nothing about them. */
   const backups = useAnswer<BackupList>(without === "app" ? `${BACKUPS}?app=${encodeURIComponent(volumes[0]?.app ?? "")}` : group === undefined ? BACKUPS : backupsUrl(group)).data;
   const shown = isLong ? volumes : volumes.slice(0, FIRST_ROWS);
   const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : <Link to={toApp(v.app)}><Named text={v.app} /></Link>);

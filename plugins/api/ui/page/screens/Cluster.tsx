@@ -2,8 +2,8 @@
  * problems. */
 import { useState } from "react";
 import { removeNode } from "../data/changes";
-import { SERVICES, useAnswer, useIsSilent, useLostSince } from "../data/store";
-import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterStatus } from "../data/types";
+import { useAnswer, useIsSilent, useLostSince } from "../data/store";
+import type { Amounts, Master, Node, NodeList, Status as ClusterStatus } from "../data/types";
 import { Advice } from "../parts/advice";
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Certificates } from "../parts/certificates";
@@ -14,7 +14,7 @@ import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
 import { servingMaster } from "../text/masters";
-import { amountsText, splitAtApps, trafficProblems } from "../text/sentences";
+import { amountsText, splitAtApps } from "../text/sentences";
 import { bytesUsage, cpuUsage } from "../text/usage";
 
 export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
@@ -54,8 +54,7 @@ function Room({ nodes }: { nodes: Node[] }) {
 
 function MasterCard({ master, status }: { master: Master; status: ClusterStatus }) {
   const registry = status.registries?.find((r) => r.why) ?? status.registries?.[0];
-  /* An older master lists only the leader, without a status. */
-  const isLeader = master.status === undefined || master.status === "leading";
+  const isLeader = master.status === "leading";
   const isAway = master.status === "away";
   const since = isLeader ? status.leader?.since : master.since;
   /* Without answers, the page knows only what was true when the last answer came. */
@@ -195,8 +194,6 @@ function Unreachable({ unreachable = [], unreachable_count = 0 }: NodeList) {
 export function Cluster() {
   const { data: status } = useAnswer<ClusterStatus>("/muster/status");
   const { data, error } = useAnswer<NodeList>("/muster/nodes");
-  /* A leader before 0.4.0 leaves the problems of services to its clients. */
-  const { data: services } = useAnswer<ServiceList>(status === undefined || status.problems_complete ? null : `${SERVICES}?view=problems`);
   const { dialog, open, close } = useDialog();
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the cluster."><p>{error.message}</p></Notice>;
@@ -204,7 +201,7 @@ export function Cluster() {
   const leader = status?.leader;
   const warnings = causesOf(status, "warning");
   /* The line of a host may begin with its name, which gets no capital. */
-  const problems = [...warnings.map(({ key, text }) => splitAtApps(key.startsWith("host/") ? `${text}.` : sentence(text), status?.problem_apps)), ...trafficProblems(services)];
+  const problems = warnings.map(({ key, text }) => splitAtApps(key.startsWith("host/") ? `${text}.` : sentence(text), status?.problem_apps));
   return (
     <>
       <div className="top">

@@ -15,7 +15,6 @@ import { go, Link, toApp, toJob, toRunOfTask } from "../router";
 import { count, moment, sentence, shortTask, size } from "../text/format";
 import { jobOfTask } from "../text/jobs";
 import { releaseOf } from "../text/projects";
-import { olderIsWait } from "../text/older";
 import { historyOf } from "../text/sentences";
 
 function resultOf(check: CheckResult): [Tone, string, string] {
@@ -43,7 +42,7 @@ function Check({ check }: { check: CheckResult }) {
 function titleOf(task: TaskPage): string {
   if (hasEnded(task)) return "This task is no longer running.";
   if (task.healthy === false) return "This task is unhealthy.";
-  return task.state !== "running" || (task.why_kind ? task.why_kind === "wait" : olderIsWait(task.why ?? "")) ? "This task is waiting." : "This task is not healthy yet.";
+  return task.state !== "running" || task.why_kind === "wait" ? "This task is waiting." : "This task is not healthy yet.";
 }
 
 function Stop({ task, onClose }: { task: TaskPage; onClose: () => void }) {

@@ -14,7 +14,7 @@ export function Volumes() {
     if (error === undefined) return <Loading />;
     return (
       <Notice tone="bad" title="Could not load the volumes.">
-        <p>{error.status === 404 ? "The leader runs an older version that cannot list all volumes. Open an app to see its volumes." : error.message}</p>
+        <p>{error.message}</p>
       </Notice>
     );
   }

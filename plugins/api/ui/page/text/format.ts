@@ -1,5 +1,5 @@
 /* Numbers, sizes and times as people read them. */
-import { beginsWithService } from "./older";
+import { beginsWithService } from "./wording";
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 

@@ -1,7 +1,6 @@
 /* The words about jobs and their runs. */
 import { withoutCommands } from "./commands";
 import { count, duration, whole } from "./format";
-import { olderIsStoppedByUser, olderJobWait } from "./older";
 import type { BriefJob, BriefRun, Run } from "../data/types";
 
 export const STATES = {
@@ -20,13 +19,12 @@ export type State = keyof typeof STATES;
 
 export const isActive = ({ status }: BriefRun): boolean => status === "STARTING" || status === "ACTIVE";
 
-export function runState({ status, waitsFor, waitKind, reason, stoppedByUser }: BriefRun): State {
+export function runState({ status, waitsFor, waitKind, stoppedByUser }: BriefRun): State {
   if (status === "SUCCESS") return "succeeded";
   if (status === "MISSED") return "missed";
-  if (status === "FAILED") return stoppedByUser || olderIsStoppedByUser(reason ?? "") ? "stopped" : "failed";
+  if (status === "FAILED") return stoppedByUser ? "stopped" : "failed";
   if (!waitsFor) return status === "ACTIVE" ? "running" : "starting";
-  const kind = waitKind ?? olderJobWait(waitsFor);
-  return kind === "start" ? "starting" : kind === "stop" ? "stopping" : "waiting";
+  return waitKind === "start" ? "starting" : waitKind === "stop" ? "stopping" : "waiting";
 }
 
 export const whyOf = (run: BriefRun): string => withoutCommands((isActive(run) ? run.waitsFor : run.reason) ?? "");
@@ -40,7 +38,7 @@ export interface Verdict {
 /* To wait for its dependencies is the normal state of a job. Everything else that a job waits
  * for keeps its schedule from working. A failure needs attention until a later run has ended. */
 export function verdictOf({ waitsFor, waitKind, activeRun, lastRun }: BriefJob): Verdict {
-  if (waitsFor && (waitKind ?? olderJobWait(waitsFor)) === "schedule") return { state: "waiting", why: waitsFor, needsAttention: true };
+  if (waitsFor && waitKind === "schedule") return { state: "waiting", why: waitsFor, needsAttention: true };
   const run = activeRun ?? lastRun;
   if (!run) return { state: "new", why: "", needsAttention: false };
   const state = runState(run);

@@ -1,12 +1,9 @@
 /* The words about releases. */
 import type { SomeDeployment } from "../data/partial";
 import type { ReleaseFailure } from "../data/types";
-import { olderHasCanaries } from "./older";
 
 /* A release without canaries is watched too, but has nothing to promote. */
-const hasCanaries = ({ canaries, why }: SomeDeployment): boolean => canaries ?? olderHasCanaries(why ?? "");
-
-export const canPromote = (d: SomeDeployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && hasCanaries(d));
+export const canPromote = (d: SomeDeployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && d.canaries === true);
 
 /* What is special about the deployment at this moment, or undefined if nothing is. `failure` is
  * that of the release which `d` may be rolling back. */
@@ -16,7 +13,7 @@ export function phaseText(d: SomeDeployment, failure?: ReleaseFailure): string |
     case "canaries":
       return "The canaries are starting.";
     case "watching":
-      return hasCanaries(d) ? "The canaries are being monitored." : "The new instances are being monitored.";
+      return d.canaries ? "The canaries are being monitored." : "The new instances are being monitored.";
     case "awaiting_promotion":
       return "The canaries are waiting to be promoted.";
     case "paused":

@@ -1,9 +1,9 @@
 /* Sentences that sum up what a screen shows. */
 import type { SomeDeployment, SomeWait } from "../data/partial";
-import type { Amounts, AppPage, AppRow, CheckResult, ServiceList } from "../data/types";
+import type { Amounts, AppPage, AppRow, CheckResult } from "../data/types";
 import { withoutCommands } from "./commands";
 import { count, nameOf, number, sentence, size, whole } from "./format";
-import { lacksSubject, olderNamesApps, olderWait } from "./older";
+import { lacksSubject } from "./wording";
 
 const NUMBERS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 const inWords = (n: number) => NUMBERS[n] ?? whole(n);
@@ -76,11 +76,9 @@ export function stepsOf(deployment: SomeDeployment): { number: number; text: str
   });
 }
 
-export const waitOf = (of: SomeWait): SomeWait => (of.wait_kind === undefined ? olderWait(of.why ?? "") : of);
-
 /* `why` of an app or a deployment without commands. The server names an awaited job without a verb. */
 export function whyText(of: SomeWait, id?: string): string {
-  const { wait_kind: kind, wait_app: app, why_lead: lead } = waitOf(of);
+  const { wait_kind: kind, wait_app: app, why_lead: lead } = of;
   const why = withoutCommands(of.why ?? "");
   const before = lead ?? `${app}: `;
   return kind === "job" && (id === undefined || (app ?? id) === id) ? why.replace(before, `${before}waits for `) : why;
@@ -88,13 +86,13 @@ export function whyText(of: SomeWait, id?: string): string {
 
 /* The numbers of the server's steps do not fit those of stepsOf(). */
 export function withoutStep(app: AppRow): string {
-  const { wait_app: other, why_lead: lead = "" } = waitOf(app);
+  const { wait_app: other, why_lead: lead = "" } = app;
   return whyText(app, app.id).replace(lead, lead !== "" && (other ?? app.id) !== app.id ? `waits for ${other}` : "");
 }
 
 /* Further reasons why the instances and the deployment wait. The main reason is left out, and so are missing offers. */
 export function detailsOf({ id, why, deployment, tasks, waiting = [] }: AppPage): string[] {
-  const ofDeployment = deployment && waitOf(deployment).wait_kind !== "launch" ? deployment.why?.replace(`${id}: `, "") : undefined;
+  const ofDeployment = deployment && deployment.wait_kind !== "launch" ? deployment.why?.replace(`${id}: `, "") : undefined;
   const untold = [ofDeployment, ...tasks.map((t) => t.why)].filter((reason) => reason && !why?.includes(reason));
   return waiting.filter((text) => untold.some((reason) => text.endsWith(reason ?? ""))).slice(0, 5).map(withoutCommands);
 }
@@ -115,27 +113,15 @@ export function problemText({ path, text }: { path: string; text: string }): str
 }
 
 /* Cut a text of the cluster's status at the ids of apps. The ids are the parts with an odd index. */
-export function splitAtApps(text: string, ids?: string[]): string[] {
+export function splitAtApps(text: string, ids: string[] = []): string[] {
   const parts = text.split(/(\/[a-z0-9](?:[a-z0-9./-]*[a-z0-9])?)/);
-  return (ids ? parts.every((part, n) => n % 2 === 0 || ids.includes(part)) : olderNamesApps(text)) ? parts : [text];
-}
-
-/* The problems of services and of the hosts that route traffic, each split like the result of splitAtApps(). */
-export function trafficProblems({ services, hosts }: Pick<ServiceList, "services" | "hosts"> = { services: [], hosts: [] }): string[][] {
-  const unfed = "This host is not receiving service updates from the leader. Check its agent's log.";
-  return [
-    ...services.flatMap(({ id, problems }) => problems.map(({ host, text }) => {
-      const rest = `${host === undefined ? "" : ` on ${host}`}: ${text}`;
-      return id.startsWith("/") ? ["", id, rest] : [id + rest];
-    })),
-    ...hosts.flatMap(({ host, connected, problems }) => (connected ? problems : [unfed]).map((text) => [`${host}: ${text}`])),
-  ];
+  return parts.every((part, n) => n % 2 === 0 || ids.includes(part)) ? parts : [text];
 }
 
 /* Return why the app itself is not ready, without the words about the step of its
  * deployment. Returns "" if the app only waits for other apps. */
 export function ownReason(app: AppRow): string {
-  const { why_lead: lead } = waitOf(app);
+  const { why_lead: lead } = app;
   return lead ? whyText(app, app.id).replace(`; ${lead}`, "").replace(lead, "") : whyText(app, app.id);
 }
 

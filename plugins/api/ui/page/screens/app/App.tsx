@@ -6,7 +6,7 @@ import { projectUrl, useProjectOfService } from "../../data/projects";
 import { useAnswer, useBrisk } from "../../data/store";
 import type { AppList, AppPage, Service, TaskRow, VolumeList } from "../../data/types";
 import { useVersions } from "../../data/versions";
-import { olderVolumes, volumesUrl } from "../../data/volumes";
+import { volumesUrl } from "../../data/volumes";
 import { EditsOfApp } from "../../parts/applied";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { Certificates, useWithCertificate } from "../../parts/certificates";
@@ -27,7 +27,7 @@ import { go, Link, toProject } from "../../router";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
 import { releaseCreating } from "../../text/projects";
 import { failureText, phaseText } from "../../text/releases";
-import { detailsOf, waitOf, withoutStep } from "../../text/sentences";
+import { detailsOf, withoutStep } from "../../text/sentences";
 import { BackupsCard } from "../backups/Backups";
 import { PreviewNotice } from "../project/Preview";
 import { Actions, isSuspended } from "./actions";
@@ -104,7 +104,7 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
     return <div className="card"><Empty title="This service was removed"><p>Its volumes are kept. To run it again, add it to the Compose file and deploy.</p></Empty></div>;
   }
   if (app.tasks.length === 0) {
-    const awaitsJob = waitOf(app).wait_kind === "job" && (waitOf(app).wait_app ?? app.id) === app.id;
+    const awaitsJob = app.wait_kind === "job" && (app.wait_app ?? app.id) === app.id;
     return (
       <div className="card">
         <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
@@ -125,8 +125,8 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
 /* The volumes of the app, and the kept data of earlier apps with its id. `app` is missing if
  * the app was deleted. */
 function Volumes({ id, app }: { id: string; app?: AppPage }) {
-  const { data, error } = useAnswer<VolumeList>(volumesUrl(id));
-  const volumes = data?.volumes.filter((v) => v.app === id) ?? (error !== undefined && app !== undefined ? olderVolumes(app) : []);
+  const { data } = useAnswer<VolumeList>(volumesUrl(id));
+  const volumes = data?.volumes.filter((v) => v.app === id) ?? [];
   return volumes.length === 0 ? null : <><VolumeTable volumes={volumes} without="app" />{app?.containers === undefined && <BackupsCard id={id} volumes={volumes} />}</>;
 }
 

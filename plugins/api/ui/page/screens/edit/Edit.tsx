@@ -146,7 +146,7 @@ async function readDefinition(id: string): Promise<Definition> {
   } catch (error) {
     if (!(error instanceof Failed) || error.status !== 404) throw error;
     /* The id may belong to a pod. If the request for the pod fails too, report the first
-     * error, because an older master has no endpoint for pods. */
+     * error. */
     const pod = await ask(`/v2/pods${inUrl(id)}?embed=app.muster`).catch(() => Promise.reject(error));
     return withoutVersion((await pod.json()) as Definition);
   }

@@ -3,7 +3,7 @@
 import { type ReactNode, useId, useLayoutEffect, useState } from "react";
 import type { Definition } from "../../data/types";
 import { sentence } from "../../text/format";
-import { lacksSubject } from "../../text/older";
+import { lacksSubject } from "../../text/wording";
 import { member, type Problem, problemsAt, withMember } from "./members";
 
 export interface FormProps {

@@ -59,7 +59,7 @@ export function Secrets() {
     if (error === undefined) return <Loading />;
     return (
       <Notice tone={error.status === 404 ? "off" : "bad"} title="Could not load the secrets.">
-        <p>{error.status === 404 ? "Secrets are not enabled. The masters run an older version or no app scheduler, or --api does not include the secrets plugin." : error.message}</p>
+        <p>{error.status === 404 ? "Secrets are not enabled. The masters run no app scheduler, or --api does not include the secrets plugin." : error.message}</p>
       </Notice>
     );
   }

@@ -1,24 +1,4 @@
-/* The one file that reads facts out of the server's English. A leader of 0.2.0 sends some facts only
- * in sentences, so call these functions only if the member is missing. Its words never change. */
-import type { SomeWait } from "../data/partial";
-
-export const olderHasCanaries = (why: string): boolean => / of \d+ canaries /.test(why);
-export const olderIsWait = (why: string): boolean => why.startsWith("waits for ");
-export const olderIsStoppedByUser = (reason: string): boolean => reason.startsWith("A user has stopped the run");
-export const olderNamesApps = (problem: string): boolean => /\bapps? (is|are) /.test(problem);
-
-/* The member waitKind of a job or a run. */
-export const olderJobWait = (waitsFor: string): string =>
-  waitsFor.startsWith("The job waits until") ? "schedule" : waitsFor.startsWith("The run waits for its task to start") ? "start" : /^The run waits for its task on \S+ to stop/.test(waitsFor) ? "stop" : "other";
-
-/* The members wait_kind, wait_app and why_lead of an app or a deployment. */
-export function olderWait(why: string): SomeWait {
-  const lead = /(?:^|; )((?:rolling back a release, )?step \d+ of \d+: (?:waits for (\S+)$)?)/.exec(why);
-  const kind = /(^|: )the job [a-z0-9.-]+(, wh|;|$)/.test(why) ? "job" : /\d+ to launch/.test(why) ? "launch" : "other";
-  return { wait_kind: kind, wait_app: lead?.[2] ?? /^(\/\S+): /.exec(why)?.[1], why_lead: lead?.[1] };
-}
-
-/* ---- Words that no member replaces. They decide only how a text looks. ---- */
+/* The one file that reads the server's English. These words have no field, and decide only how a text looks. */
 
 /* Marathon has no codes for these two mistakes, and scripts match its words. */
 export const isPatternFault = (text: string): boolean => text.startsWith("must fully match regular expression");
