@@ -128,11 +128,15 @@ static const struct kept_row {
                       .line = "deploy: {replicas: 0}"},
 };
 
+static bool leaves_bridge(const struct stored_service *s, const struct kept_row *row)
+{
+    return row->is_of_bridge && !cli_has_private_form(cmp_stored(s->all, s->a));
+}
+
 static bool may_keep(const struct stored_service *s, const struct kept_row *row)
 {
     const json_t *entry, *list = json_object_get(s->task, KEPT_FIELD);
-    if (list == NULL ||
-        (row->is_of_bridge && !cli_has_private_form(cmp_stored(s->all, s->a)))) {
+    if (list == NULL || leaves_bridge(s, row)) {
         return true;
     }
     if (row->name == NULL) {
@@ -172,12 +176,13 @@ void cmp_kept_guard(struct cmp_apps *all,
         return;
     }
     const char *line = a->is_job && row->job_line != NULL ? row->job_line : row->line;
-    const char *text =
-        mu_arena_printf(&all->r->arena,
-                        CLI_PLACE ": '%s' loses a default of an earlier Muster version. "
-                                  "%s To prevent that, give the service '%s'.",
-                        CLI_PLACE_OF(a->service->place), a->service->key,
-                        with_subject(&s, row->harm), with_subject(&s, line));
+    const char *text = mu_arena_printf(
+        &all->r->arena,
+        CLI_PLACE
+        ": '%s' loses a default of %s. %s To prevent that, give the service '%s'.",
+        CLI_PLACE_OF(a->service->place), a->service->key,
+        leaves_bridge(&s, row) ? "bridge mode" : "an earlier Muster version",
+        with_subject(&s, row->harm), with_subject(&s, line));
     /* The name of the file need not be UTF-8. */
     (void)json_object_set_new_nocheck(all->out->ending_defaults, text, json_true());
 }

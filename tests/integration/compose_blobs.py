@@ -21,6 +21,7 @@ NEW = os.path.abspath(cluster.MUSTER)
 LARGE = "x" * 600_000
 KEY = "-----BEGIN PRIVATE KEY-----\n" + "hidden" * 11 + "\n"
 SITE = ["./site:/site:ro"]
+NO_STORE = {"/muster/images": None}
 
 
 def having(field, app):
@@ -166,10 +167,12 @@ def a_fresh_clone_warns_of_ignored_files():
 
 
 def a_removed_mount_blocks_nothing():
-    for mounts in {}, {"/sub": "copies"}:
+    for answers in {}, NO_STORE:
         with project() as p:
             put(p.folder, {"site/index": "1", "site/sub/big": LARGE})
-            p.release(web=wish(["./site/sub:/sub:ro"], mounts))
+            p.answers = answers
+            p.release(web=["./site/sub:/sub:ro"])
+            p.answers = {}
             shutil.rmtree(p.folder / "site/sub")
             p.release(web=SITE)
             check("borrows" not in p.apps["web"], "the directory around it is a copy", p.apps)
@@ -192,9 +195,11 @@ def a_volume_is_left_when_its_files_change():
     for mount, path in ("./site:/m:ro", "site/big"), ("./one:/m:ro", "one"):
         with project() as p:
             p.put(path, LARGE)
-            p.release(web=wish([mount], {"/m": "copies"}))
-            check(p.place("web", "/m"), "a plain copy of this size needs a volume", p.apps)
-            before = dict(p.apps)
+            p.answers = NO_STORE
+            check("no image store" in p.release(web=[mount]) and p.place("web", "/m"), "without a store, the mount needs a volume", p.apps)
+            p.put(path, LARGE + "2")
+            check("stays in a volume" in p.release(web=[mount]), "also for changed files")
+            before, p.answers = dict(p.apps), {}
             p.release(web=[mount])
             check(p.apps == before, "the same files change nothing", p.apps)
             check(p.said.count("To free them, change a file") == 1, "diff names the way forward", p.said)

@@ -163,7 +163,7 @@ def an_older_project_moves(c, git):
             answers.append(subprocess.run(["curl", "-sS", "--noproxy", "*", "-m", "60", f"http://{ip}:8001/cgi-bin/ask"], capture_output=True, text=True))
     client = threading.Thread(target=ask, args=(c.agents[1].ip,), daemon=True)
     client.start()
-    c.muster("apply", *words, "--network=private")
+    c.muster("apply", *words, "--network=private", "--drop-kept-defaults")
     is_over.set()
     client.join()
     check({answer.stdout for answer in answers} == {"back\n"}, "no request fails", *[answer for answer in answers if answer.stdout != "back\n"][:5])
