@@ -38,7 +38,7 @@ class Master(http.server.BaseHTTPRequestHandler):
         if path == "/muster/image-facts" and body["image"] == "closed":
             return self.reply(b'{"message": "The registry wants a login."}', 422)
         if path in p.answers and p.answers[path] is None:  # The leader lacks that plugin.
-            return self.reply(b"{}", 404)
+            return self.reply(b"", 404)
         if path == "/muster/releases":
             return self.reply(b"{}", 501)
         if path == "/muster/apply":

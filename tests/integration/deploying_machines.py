@@ -186,6 +186,8 @@ def a_stored_build_without_bases_stops_a_service_with_data():
         first = a.deploy()
         old = base_of(a, "web")
         forget_bases()
+        check(a.deploy() == first and base_of(a, "web") == old, "a deploy of the same image passes, and records the base")
+        forget_bases()
         move_base(registry, 2)
         a.sh(f"docker pull {base}")
         a.commit({"Dockerfile": f"FROM {base}\nLABEL v=2\n"})
