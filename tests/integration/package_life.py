@@ -48,12 +48,13 @@ def make_package(folder, version, files):
     return f"{tree}.deb"
 
 
-def install_release(folder):
+def install_release(folder, version="0.6.0", files=None):
     """The scripts of the previous release, without its programs. Its files of flags differ from today's."""
     def released(name):
         return run("git", "-c", "safe.directory=*", "-C", str(SOURCE), "show", f"a5d1cdc6:scripts/debian/{name}")
     start_afresh()
-    dpkg("-i", make_package(folder, "0.6.0", {
+    dpkg("-i", make_package(folder, version, {
+        **(files or {}),
         **{f"/usr/share/muster/{f.name}": released(f.name) + "# another comment\n" for f in FILES}, START: released("start"),
         **{f"DEBIAN/{name}": released(name) for name in ("preinst", "postinst", "prerm", "postrm")}}))
     with FILES[1].open("a") as edited:
@@ -93,6 +94,33 @@ def no_upgrade_asks_about_the_flags_or_replaces_them():
         dpkg("--remove", "muster")
         install()
         check(contents() == before and has_its_flags(), "the files of a removed package are kept too", contents())
+
+
+def an_upgrade_is_refused_from_afar_and_while_an_old_plugin_is_configured():
+    def refusal():
+        before = contents(), run("dpkg-query", "--show", "muster")
+        said = dpkg("-i", os.environ["MUSTER_TEST_PACKAGE"], works=False)
+        check((contents(), run("dpkg-query", "--show", "muster")) == before and has_its_flags(), "a refusal changes nothing", said)
+        return said
+
+    with tempfile.TemporaryDirectory() as folder:
+        for version, advice in ("0.5.0+git1.abc", "Upgrade all hosts to 0.6.0"), ("0.10.0", "Downgrade all hosts to 0.9.0"):
+            install_release(folder, version)
+            check(advice in refusal(), "the package names the release to go through", version)
+
+        # The listing is that of the previous release. tests/package/over_ssh.py has the real one.
+        listing = "".join(f"{name} 1.0 (ABI 0.{minor}): for a test\n    /opt/plugins/{name}.so\n" for name, minor in (("api_old", 12), ("api_new", 13), ("extension_aged", 9)))
+        muster = {"/usr/bin/muster": f"#!/bin/sh\n[ \"$1\" != --plugin_dir=/opt/plugins ] || printf '{listing}'\n"}
+        (pathlib.Path(folder) / "api").write_text("mesos,old\n")
+        for flags, refused in (("api=mesos,old\nno-aged", "api_old"), (f"api=file://{folder}/api\naged=false", "api_old"), ("api=new", "extension_aged"),
+                               ("api=new,older\nno-aged", None)):
+            install_release(folder, files=muster)
+            with FILES[1].open("a") as edited:
+                edited.write(f"plugin_dir=/opt/plugins\n{flags}\n")
+            if refused:
+                check(f"/opt/plugins/{refused}.so" in refusal(), "the package names the plugin", flags)
+            else:
+                install()  # a plugin that no flag loads stops nothing
 
 
 def a_purge_keeps_the_data_and_the_host_stays_secure():
@@ -136,4 +164,5 @@ def a_purge_keeps_the_data_and_the_host_stays_secure():
     check((CONFIG / "secure/secrets.key").exists() and "secure/secrets.key" in said and not FILES[0].exists(), "its purge keeps the key, but no flags", said)
 
 
-CASES = (no_upgrade_asks_about_the_flags_or_replaces_them, a_purge_keeps_the_data_and_the_host_stays_secure)
+CASES = (no_upgrade_asks_about_the_flags_or_replaces_them, an_upgrade_is_refused_from_afar_and_while_an_old_plugin_is_configured,
+         a_purge_keeps_the_data_and_the_host_stays_secure)

@@ -134,7 +134,18 @@ def interrupt(laptop, command, victims):
                 os.kill(pid, signal.SIGKILL)
 
 
+def an_old_plugin_on_one_host_stops_the_whole_upgrade(laptop, hosts):
+    old, flags = version_on(hosts[0]), "/etc/muster/agent.conf"
+    call("cc", "-shared", "-fPIC", f"-I{ROOT}/core/include", "-DX_MINOR=12", '-DX_NAME="old"', "-o", "/run/api_old.so", ROOT / "tests/unit/runtime/plugins/broken.c")
+    hosts[-1].run(f"mkdir /opt/plugins; printf 'plugin_dir=/opt/plugins\\napi=muster,old\\n' >>{flags}")
+    hosts[-1].copy("/run/api_old.so", "/opt/plugins/api_old.so")
+    check("/opt/plugins/api_old.so" in type_in(laptop, "muster upgrade new.deb", 1, "No host was changed"), "the command names the plugin")
+    check(all(version_on(host) == old for host in hosts), "no host has changed")
+    hosts[-1].run(f"sed -i '$d' {flags}")  # the file stays, but nothing loads it
+
+
 def upgrade(laptop, hosts):
+    an_old_plugin_on_one_host_stops_the_whole_upgrade(laptop, hosts)
     old, leading = version_on(hosts[0]), leader(laptop)
     for host in hosts:
         host.write("/etc/apt/apt.conf.d/break", 'DPkg::Post-Invoke {"systemctl stop muster-agent";};\n')
