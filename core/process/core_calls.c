@@ -279,9 +279,7 @@ static void core_read_end(struct mu_reader *r)
 static struct mu_watch *core_watch(const struct mu_core *c, mu_event_cb cb, void *arg)
 {
     const struct core_calls *calls = of_core(c);
-    return calls->apps == NULL
-               ? NULL
-               : calls->apps->watch(calls->apps_instance, MU_EV_COUNT, cb, arg);
+    return calls->apps == NULL ? NULL : calls->apps->watch(calls->apps_instance, cb, arg);
 }
 
 static void unwatch_nothing(struct mu_watch *w)

@@ -69,7 +69,7 @@
  *   EXECUTOR_DATA  framework_id, executor_id, data
  *   EXECUTOR_EXITED  framework_id, executor_id, exit_status
  *   OPERATION_STATUS  framework_id, operation_statuses[0]
- *   PONG           abilities (0 from older agents). Also sent without a PING, if they change.
+ *   PONG           abilities. Also sent without a PING, if they change.
  *                  latest_state MU_DRAINING: the agent's host shuts down
  *   UNREGISTER     agent_id
  * master -> agent

@@ -77,9 +77,8 @@ struct mu_http_route {
     /* Since 0.9. The cluster depends on this route, as on a health check or on the calls
      * of executors. Its requests are served when connections run short, and count towards
      * no client's limits. Routes with MU_ACTION_REGISTER_AGENTS or
-     * MU_ACTION_REGISTER_MASTERS are always vital. For older plugins and for
-     * http_route(), the patterns of the health checks of Mesos and Marathon are vital
-     * too. */
+     * MU_ACTION_REGISTER_MASTERS are always vital. For http_route(), the patterns of the
+     * health checks of Mesos and Marathon are vital too. */
     bool is_vital;
     /* Since 0.9. The route follows the rules of Mesos' endpoints. If its pattern is
      * literal, it also gets the paths that match no route, and that lie below the pattern

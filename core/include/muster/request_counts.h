@@ -35,7 +35,7 @@ struct mu_request_count_calls {
     void (*listen)(void *instance, mu_request_count_cb cb, void *arg);
     /* Since 0.13. Call it only inside cb, with cb's count. Returns the part of `bad` for
      * which the host knows that the instance has not answered with 503, as a maintenance
-     * page does. Hosts of 0.5.0 always report 0. */
+     * page does. */
     uint64_t (*not_503)(const struct mu_request_count *count);
 };
 

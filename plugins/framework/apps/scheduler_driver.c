@@ -74,8 +74,7 @@ struct dry_run {
 struct mu_watch {
     struct scheduler_driver *run;
     struct mu_list node;
-    uint32_t event_count; /* cb gets only event types below this number */
-    mu_event_cb cb;       /* NULL: unwatched during publish() */
+    mu_event_cb cb; /* NULL: unwatched during publish() */
     void *arg;
 };
 
@@ -472,7 +471,7 @@ static void publish(struct scheduler_driver *r, const struct mu_event *ev)
     r->publishing++;
     mu_list_each (struct mu_watch, w, &r->watches, node) {
         /* A callback may end any watch, including its own watch. */
-        if (w->cb != NULL && ev->type < w->event_count) {
+        if (w->cb != NULL) {
             w->cb(w->arg, ev);
         }
     }
@@ -1032,15 +1031,11 @@ static int read_tasks(void *instance,
     return scheduler_read_tasks(r->machine, &t, app_id, *place, max, cb, arg);
 }
 
-static struct mu_watch *
-watch(void *instance, uint32_t event_count, mu_event_cb cb, void *arg)
+static struct mu_watch *watch(void *instance, mu_event_cb cb, void *arg)
 {
     struct scheduler_driver *r = instance;
     struct mu_watch *w = MU_NEW(struct mu_watch);
     w->run = r;
-    /* A plugin of an older version does not know the event types that were added
-     * later. */
-    w->event_count = event_count;
     w->cb = cb;
     w->arg = arg;
     mu_list_append(&r->watches, &w->node);

@@ -466,7 +466,7 @@ struct mu_volume_row {
 /* Since 0.9. */
 struct mu_retention_row {
     const char *agent_id;
-    bool is_too_old;       /* the agent's version cannot keep volumes */
+    bool is_too_old;       /* always false */
     uint64_t retention_ms; /* 0: it keeps nothing */
 };
 /* Since 0.10. The kind of a row's member waiting_for. */
@@ -892,7 +892,7 @@ enum mu_event_type {
     MU_EV_INSTANCE_HEALTH_CHANGED,
     MU_EV_HEALTH_CHECK_ADDED,   /* app, check */
     MU_EV_HEALTH_CHECK_REMOVED, /* app_id, version_ms, check */
-    /* Since 0.6; older plugins do not get these events. For pods, these events replace
+    /* Since 0.6. For pods, these events replace
      * MU_EV_API_POST. */
     MU_EV_POD_CREATED,    /* app, client_ip, uri */
     MU_EV_POD_UPDATED,    /* app, client_ip, uri */
@@ -900,9 +900,6 @@ enum mu_event_type {
     MU_EV_RELEASE_FAILED, /* since 0.9: app_id, version_ms, deployment, text = reason */
     MU_EV_COUNT
 };
-#define MU_EV_COUNT_0_1 (MU_EV_LEADERSHIP_LOST + 1)
-#define MU_EV_COUNT_0_5 (MU_EV_HEALTH_CHECK_REMOVED + 1)
-#define MU_EV_COUNT_0_8 (MU_EV_POD_DELETED + 1)
 struct mu_event {
     uint32_t struct_size;
     uint32_t type;

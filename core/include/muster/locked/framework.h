@@ -93,9 +93,8 @@ struct mu_app_calls {
                       size_t max,
                       mu_row_cb cb,
                       void *arg);
-    /* cb gets only the types of events that are below event_count. */
     struct mu_watch *(*watch)(void *instance,
-                              uint32_t event_count,
+
                               mu_event_cb cb,
                               void *arg);
     void (*unwatch)(struct mu_watch *w);
