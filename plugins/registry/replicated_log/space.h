@@ -2,7 +2,7 @@
  *
  * A master whose disk is full logs that, and tells the other masters every few seconds
  * with POST /api/v1/log/full-disk?address=HOST:PORT. So the leader can name a standby
- * with a full disk. Masters of older versions refuse that request, which does no harm.
+ * with a full disk.
  * All functions run on the loop thread. */
 #ifndef RLOG_SPACE_H
 #define RLOG_SPACE_H
