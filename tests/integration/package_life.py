@@ -109,12 +109,14 @@ def an_upgrade_is_refused_from_afar_and_while_an_old_plugin_is_configured():
             check(advice in refusal(), "the package names the release to go through", version)
 
         # The listing is that of the previous release. tests/package/over_ssh.py has the real one.
-        listing = "".join(f"{name} 1.0 (ABI 0.{minor}): for a test\n    /opt/plugins/{name}.so\n" for name, minor in (("api_old", 12), ("api_new", 13), ("extension_aged", 9)))
+        plugins = {"api_old": 12, "api_new": 13, "extension_too_old": 9, "registry_db": 12}
+        listing = "".join(f"{name} 1.0 (ABI 0.{minor}): for a test\n    /opt/plugins/{name}.so\n" for name, minor in plugins.items())
         muster = {"/usr/bin/muster": f"#!/bin/sh\n[ \"$1\" != --plugin_dir=/opt/plugins ] || printf '{listing}'\n"}
         (pathlib.Path(folder) / "api").write_text("mesos,old\n")
-        for flags, refused in (("api=mesos,old\nno-aged", "api_old"), (f"api=file://{folder}/api\naged=false", "api_old"), ("api=new", "extension_aged"),
-                               ("api=new,older\nno-aged", None)):
+        for flags, refused in (("api=mesos,old\nno-too_old", "api_old"), (f"api=file://{folder}/api\ntoo_old=false", "api_old"), ("api=new", "extension_too_old"),
+                               ("app_registry=db\nno-too_old", "registry_db"), ("api=new,older\nno-too-old", None)):
             install_release(folder, files=muster)
+            FILES[0].write_text("no-too_old\n")  # the master's flags do not count for the agent
             with FILES[1].open("a") as edited:
                 edited.write(f"plugin_dir=/opt/plugins\n{flags}\n")
             if refused:
