@@ -292,6 +292,7 @@ static void judge_host_path(const char *member,
                                    : "Use a named volume, or a relative path.");
 }
 
+/* "NAME/." is the whole volume, as Compose mounts a folder. */
 static void judge_source(const char *member,
                          const char *path,
                          bool is_read_only,
@@ -304,6 +305,9 @@ static void judge_source(const char *member,
     } else if (strspn(path, ".") >= len || strstr(framed, "/../") != NULL) {
         tell_harm(out, PLUG_HARM_FIXED, NULL, member, path,
                   "Begin it with the name of a volume, and write it without '..'.");
+    } else if (path[len] != '\0' && strcmp(path + len, "/.") != 0) {
+        tell_harm(out, PLUG_HARM_PART, "volumes", member, path,
+                  "Mount the whole volume.");
     }
 }
 

@@ -11,6 +11,7 @@ enum plug_harm_kind {
     PLUG_HARM_FIXED,   /* only an administrator may store it */
     PLUG_HARM_SETTING, /* an administrator can approve it */
     PLUG_HARM_PARTNER, /* the same, but it only opens another container of the group */
+    PLUG_HARM_PART,    /* a path in a volume, which agents of Mesos mount unsafely */
 };
 
 struct plug_harm { /* valid during the call */

@@ -98,6 +98,20 @@ static int approval_status(const struct plug_case *c, const char *setting)
 
 /* ---- harms that depend on the cluster ---- */
 
+static void skip_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
+/* Muster's agents follow no link out of a volume. A scheduler without a master of its own
+ * cannot list agents, and they may be those of Mesos. */
+static bool are_parts_safe(const struct hearing *h)
+{
+    const struct mu_core *core = h->c->v->core;
+    return core->query(core, MU_Q_AGENTS, NULL, skip_row, NULL) >= 0;
+}
+
 static void hear_harm(void *arg, const struct plug_harm *harm);
 
 /* Does the harm only lead to other containers of this app's group? */
@@ -216,7 +230,8 @@ static void explain_harm(const struct hearing *h, const struct plug_harm *harm)
 static void hear_harm(void *arg, const struct plug_harm *harm)
 {
     struct hearing *h = arg;
-    if (leads_to_partners(h->c->id, harm) && are_partners_safe(h)) {
+    if ((harm->kind == PLUG_HARM_PART && are_parts_safe(h)) ||
+        (leads_to_partners(h->c->id, harm) && are_partners_safe(h))) {
         return;
     }
     int status = is_approvable(harm) ? approval_status(h->c, harm->setting) : 403;

@@ -7,14 +7,14 @@
 #include "rights/verdict.h"
 
 static struct {
-    bool is_loading, may_change;
+    bool is_loading, may_change, is_on_mesos;
 } world;
 
 static int
 query(const struct mu_core *core, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
     (void)core, (void)type, (void)key, (void)cb, (void)arg;
-    return 0;
+    return world.is_on_mesos ? MU_E_UNSUPPORTED : 0;
 }
 
 static enum plug_approval find(void *instance, const char *app_id, const char *setting)
@@ -59,6 +59,10 @@ static void a_path_may_lead_into_a_volume_but_not_out_of_it(void **state)
     assert_int_equal(verdict_on_mount("/shop/db", false, "data/sub"), 0);
     assert_int_equal(verdict_on_mount("/shop/db", false, "data/."), 0);
     assert_int_equal(verdict_on_mount("/shop/db", false, "data/../.."), 403);
+    world.is_on_mesos = true;
+    assert_int_equal(verdict_on_mount("/shop/db", false, "data/sub"), 403);
+    assert_int_equal(verdict_on_mount("/shop/db", false, "data/."), 0);
+    world.is_on_mesos = false;
 }
 
 static void an_approval_covers_its_service_and_the_copies_of_it(void **state)
