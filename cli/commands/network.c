@@ -21,7 +21,7 @@ ask_network(struct cli_session *s, const char *method, const char *path, json_t 
     int status = cli_ask(s, method, path, NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(s, "This master has no private network. It lacks "
-                     " 'services' in --api.");
+                     "'services' in --api.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);

@@ -39,7 +39,7 @@ void agent_role_set_leader(void *arg, const struct mu_member *leader)
     if (plug_versions_refuse("the agent", version_with_build(), "the leading master",
                              leader->version, reason)) {
         r->host->log(r->host, MU_ERROR,
-                     "not connecting to the leader; tasks keep running", "why=%s",
+                     "the leader's version is too distant; tasks keep running", "why=%s",
                      reason);
         return;
     }

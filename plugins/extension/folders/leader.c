@@ -164,7 +164,6 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     const char *reason = plug_text(answer, "reason");
     bool is_done = json_is_true(json_object_get(answer, "ok"));
     bool is_unable = strcmp(reason, UNABLE_AGENT) == 0 ||
-                     strcmp(reason, UNABLE_AGENT) == 0 ||
                      json_is_true(json_object_get(answer, "too_large"));
     o->is_answered = true;
     if (is_done ? o->step != STEP_PLACE : is_unable && o->step == STEP_FOLLOW) {
