@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/values.h"
 
 /* The image's HEALTHCHECK, or NULL. */
@@ -147,6 +148,9 @@ void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
             shorten_grace(a, made);
         }
         cmp_json_add(a->json, "healthChecks", made);
+        if (cmp_get(check, "start_period") == NULL) {
+            cmp_kept_guard(all, a, CMP_KEPT_LONG_GRACE, NULL);
+        }
     } else if (keep_stored_check(all, a)) {
         (void)limit_check(a);
     } else if (check != NULL) {

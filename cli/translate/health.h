@@ -1,5 +1,4 @@
-/* The health check of a service: its own, its image's, or that of a well-known database.
- */
+/* The health check of a service: its own, or its image's. */
 #ifndef MU_CLI_TRANSLATE_HEALTH_H
 #define MU_CLI_TRANSLATE_HEALTH_H
 

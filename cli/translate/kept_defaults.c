@@ -4,14 +4,20 @@
 #include <string.h>
 #include <strings.h>
 
+#include <muster/time.h>
+
 #include "cli/described.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
+#include "cli/translate/ports.h"
 #include "cli/translate/postponed.h"
 #include "containers/compose_labels.h"
 
 /* In an app, or in a job's `run`. */
 #define KEPT_FIELD "keptDefaults"
+
+/* An instance that starts this long after its deploy has replaced another one. */
+enum { LATE_START_MS = 60000 };
 
 struct stored_service {
     struct cmp_apps *all;
@@ -28,6 +34,46 @@ static bool has_field(const json_t *object, const char *key)
 static bool has_label(const struct stored_service *s, const char *label)
 {
     return has_field(json_object_get(cmp_stored(s->all, s->a), "labels"), label);
+}
+
+/* ---- what the file shows ---- */
+
+/* A port of the host also sets `must_stop_first`. */
+static bool has_data(const struct cmp_app *a)
+{
+    return a->has_persistent_volume ||
+           (a->must_stop_first && (cmp_get(a->service, "volumes") != NULL ||
+                                   cmp_get(a->service, "volumes_from") != NULL));
+}
+
+/* NULL: the image names the program. */
+static const struct cmp_node *first_word(const struct cmp_app *a)
+{
+    const struct cmp_node *word = cmp_first(cmp_get(a->service, "entrypoint"));
+    return word != NULL ? word : cmp_first(cmp_get(a->service, "command"));
+}
+
+/* Such as sh, bash or start.sh. */
+static bool starts_script(const struct cmp_app *a)
+{
+    const struct cmp_node *word = first_word(a);
+    size_t len = word != NULL ? strlen(word->text) : 0;
+    return len >= 2 && strcmp(word->text + len - 2, "sh") == 0;
+}
+
+/* A script passes no signal on, unless it ends with `exec`. */
+static bool may_run_below_script(const struct cmp_app *a)
+{
+    static const char *const keys[] = {"entrypoint", "command"};
+    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
+        CMP_EACH(word, cmp_get(a->service, keys[i]))
+        {
+            if (strstr(word->text, "exec ") != NULL) {
+                return false;
+            }
+        }
+    }
+    return first_word(a) != NULL ? starts_script(a) : !cmp_is_well_known(a);
 }
 
 /* ---- what a stored definition shows ---- */
@@ -49,7 +95,41 @@ static bool has_plain_copy(const struct stored_service *s)
 
 static bool has_muster_stop(const struct stored_service *s)
 {
-    return !has_field(s->task, "dockerStop") && !has_label(s, PLUG_LABEL_DOCKER_STOP);
+    return !has_field(s->task, "dockerStop") && !has_label(s, PLUG_LABEL_DOCKER_STOP) &&
+           has_data(s->a) && may_run_below_script(s->a);
+}
+
+static json_int_t grace_of(const json_t *app)
+{
+    return cli_integer(
+        cli_find(json_object_get(app, "healthChecks"), "protocol", "COMMAND"),
+        "gracePeriodSeconds");
+}
+
+/* Only a service with data stops before its new instance has passed the check. */
+static bool may_need_long_grace(const struct stored_service *s)
+{
+    return grace_of(s->task) > grace_of(s->a->json) && has_data(s->a) &&
+           (starts_script(s->a) || !cmp_is_well_known(s->a));
+}
+
+static int64_t time_of(const json_t *task, const char *key)
+{
+    int64_t ms;
+    return mu_time_parse(cli_text(task, key), &ms, NULL) == 0 ? ms : 0;
+}
+
+/* The leader does not store why an earlier instance has ended. */
+static bool is_restarted_worker(const struct stored_service *s)
+{
+    size_t i;
+    const json_t *task, *tasks = json_object_get(s->task, "tasks");
+    bool is_restarted = false;
+    json_array_foreach (tasks, i, task) {
+        is_restarted |=
+            time_of(task, "stagedAt") > time_of(task, "version") + LATE_START_MS;
+    }
+    return is_restarted && !has_field(s->task, "mayFinish") && s->a->ports.count == 0;
 }
 
 static bool has_proxied_clients(const struct stored_service *s)
@@ -88,7 +168,7 @@ static bool would_run_once_more(const struct stored_service *s)
 
 static const struct kept_row {
     const char *name; /* in the stored list. NULL: any entry */
-    bool (*is_stored)(const struct stored_service *s);
+    bool (*applies)(const struct stored_service *s);
     /* The first '@' in a text stands for the subject. */
     const char *harm;
     const char *line;
@@ -99,16 +179,26 @@ static const struct kept_row {
     [CMP_KEPT_IMAGE_VARIABLE] =
         {"image-variable", has_image_variable,
          "@ has no value, so it would be unset instead of having the image's value, and "
-         "the service may not find its data. 'docker image inspect' shows that value.",
+         "the service may not find its data. If the image sets no value, or the right "
+         "one, you can also remove the variable from the file.",
          .line = "environment: {@: VALUE}"},
     [CMP_KEPT_PLAIN_COPY] =
         {"plain-copy", has_plain_copy,
          "@ would get other owners and modes, which may lock the service out.",
          .line = "x-muster: {mounts: {@: copies}}", .is_of_bridge = true},
     [CMP_KEPT_MUSTER_STOP] = {"muster-stop", has_muster_stop,
-                              "The stop signal would reach only its shell, so the "
-                              "process below would be killed without saving its data.",
+                              "The stop signal would reach only its first process. If "
+                              "that is a script without 'exec', the server is killed "
+                              "before it saves its data.",
                               .line = "x-muster: {dockerStop: false}"},
+    [CMP_KEPT_LONG_GRACE] = {"long-grace", may_need_long_grace,
+                             "Its health check would lose a minute for the start, so a "
+                             "slow start would fail the release and its dependents.",
+                             .line = "healthcheck: {start_period: 60s}"},
+    [CMP_KEPT_ENDLESS_RESTARTS] = {NULL, is_restarted_worker,
+                                   "Muster has restarted it since its deploy, but would "
+                                   "leave it stopped after it exits with status 0.",
+                                   .line = "restart: always"},
     [CMP_KEPT_PROXIED_CLIENTS] =
         {"proxied-clients", has_proxied_clients,
          "Its published ports would bypass the input rules of the host's firewall.",
@@ -170,9 +260,15 @@ void cmp_kept_guard(struct cmp_apps *all,
                     const char *subject)
 {
     const struct kept_row *row = &kept_rows[kept];
+    if (a->is_left_out) {
+        return;
+    }
+    /* `compose run` would look for the service's data in the same wrong place. */
+    if (a->original != NULL && kept == CMP_KEPT_IMAGE_VARIABLE) {
+        a = a->original;
+    }
     const struct stored_service s = {all, a, cmp_stored_task(all, a), subject};
-    if (a->is_left_out || cmp_is_new(all, a) || !may_keep(&s, row) ||
-        !row->is_stored(&s)) {
+    if (cmp_is_new(all, a) || !may_keep(&s, row) || !row->applies(&s)) {
         return;
     }
     const char *line = a->is_job && row->job_line != NULL ? row->job_line : row->line;

@@ -1,8 +1,9 @@
 /* The guard for services that still run with a default of an earlier version.
  *
- * A file always translates to the current defaults. Where that could lose data, open a
- * port or repeat a job, the translator calls cmp_kept_guard(). If the stored service has
- * the old default, cli/apply stops the deploy and prints the line that keeps it.
+ * A file always translates to the current defaults. Where that could lose data, stop a
+ * service, open a port or repeat a job, the translator calls cmp_kept_guard(). If the
+ * stored service has the old default, cli/apply stops the deploy and prints the line that
+ * keeps it.
  *
  * The stored list `keptDefaults` tells an old default from a line that the user has just
  * removed. For a service without a list, the stored definition alone decides. */
@@ -15,6 +16,8 @@ enum cmp_kept_default {
     CMP_KEPT_IMAGE_VARIABLE,
     CMP_KEPT_PLAIN_COPY,
     CMP_KEPT_MUSTER_STOP,
+    CMP_KEPT_LONG_GRACE,
+    CMP_KEPT_ENDLESS_RESTARTS,
     CMP_KEPT_PROXIED_CLIENTS,
     CMP_KEPT_UNSHARED_NETWORK,
     CMP_KEPT_NO_RERUN,

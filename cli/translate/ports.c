@@ -68,6 +68,11 @@ static const struct known_image *known_image_of(const struct cmp_app *a)
     return NULL;
 }
 
+bool cmp_is_well_known(const struct cmp_app *a)
+{
+    return known_image_of(a) != NULL;
+}
+
 static void add_app_port(struct cmp_app *a, struct cmp_port port)
 {
     for (size_t i = 0; i < a->ports.count; i++) {

@@ -16,6 +16,7 @@ void cmp_ports_find(struct cmp_apps *all);
 void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count);
 /* Let the finished app remember its moved ports. */
 void cmp_ports_label(struct cmp_app *a);
+bool cmp_is_well_known(const struct cmp_app *a);
 /* The name of the port mapping, such as "tcp-80". */
 const char *cmp_port_name(struct cmp_run *r, const struct cmp_port *port);
 /* Write the port mappings, `expose` and the further names. */

@@ -9,6 +9,7 @@ from recorded import HERE, checkout
 WAITS = {"image": "app", "depends_on": {"it": {"condition": "service_completed_successfully"}}}
 SHELL = {"command": ["sh", "-ec", "prepare; serve"]}
 DATA = {"volumes": ["data:/data"]}
+CHECK = {"healthcheck": {"test": "true"}}
 
 
 def without(*fields):
@@ -32,6 +33,15 @@ def exited(*fields):
     return lambda definition: (without(*fields)(definition), definition.update(tasks=[]))
 
 
+def long_grace(definition):
+    definition["healthChecks"][0]["gracePeriodSeconds"] += 60
+
+
+def started_at(time):
+    task = {"id": "task", "host": "one", "version": "2026-01-01T10:00:00.000Z", "stagedAt": f"2026-01-01T{time}.000Z"}
+    return lambda definition: (without("mayFinish")(definition), definition.update(tasks=[task]))
+
+
 def own(**settings):
     return {"x-muster": settings}
 
@@ -44,6 +54,10 @@ HARMS = [
     ("plain-copy:/run/secrets/key", {"secrets": [{"source": "key", "mode": "0400"}]}, False, plain, "x-muster: {mounts: {/run/secrets/key: copies}}",
      own(mounts={"/run/secrets/key": "copies"})),
     ("muster-stop", {**SHELL, **DATA}, False, without("dockerStop"), "x-muster: {dockerStop: false}", own(dockerStop=False)),
+    ("muster-stop", {"image": "redis", "command": "/start.sh", **DATA}, False, without("dockerStop"), "x-muster: {dockerStop: false}", own(dockerStop=False)),
+    ("muster-stop", DATA, False, without("dockerStop"), "x-muster: {dockerStop: false}", own(dockerStop=False)),
+    ("long-grace", {**CHECK, **DATA}, False, long_grace, "healthcheck: {start_period: 60s}", {"healthcheck": {"test": "true", "start_period": "60s"}}),
+    ("muster-stop", {}, False, started_at("10:05:00"), "restart: always", {"restart": "always"}),
     ("proxied-clients", {"ports": ["8000:80"]}, False, without("directClients"), "x-muster: {directClients: false}", own(directClients=False)),
     ("unshared-network:edge", {"networks": ["edge"]}, False, without("sharedNetworks"), "x-muster: {sharedNetworks: null}", own(sharedNetworks=None)),
     ("unshared-network:edge", {"networks": ["edge"]}, True, without("sharedNetworks"), "x-muster: {run: {sharedNetworks: null}}", own(run={"sharedNetworks": None})),
@@ -56,7 +70,14 @@ HARMLESS = [
     ({}, without("rerun", "dockerStop", "directPeers")),
     ({}, exited("dockerStop")),
     (SHELL, without("dockerStop")),
-    (DATA, without("dockerStop")),
+    ({"image": "postgres:17", **DATA}, without("dockerStop")),
+    ({"command": "serve --data /data", **DATA}, without("dockerStop")),
+    ({"network_mode": "host"}, without("dockerStop")),
+    (CHECK, long_grace),
+    ({"image": "postgres:17", **CHECK, **DATA}, long_grace),
+    ({}, started_at("10:00:02")),
+    ({"expose": ["80"]}, started_at("10:05:00")),
+    ({"restart": "on-failure"}, started_at("10:05:00")),
     ({"command": ["sh", "-c", "prepare; exec serve"], **DATA}, without("dockerStop")),
     ({"volumes": ["./conf:/conf:ro"]}, plain),
     ({"volumes": ["./closed:/closed:ro"], **own(mounts={"/closed": "files"})}, plain),
@@ -109,6 +130,12 @@ def harmless_changes_pass(leader, folder):
         assert not advised(leader, folder, stored_with(leader, folder, make_old, None)), (service, leader.output)
 
 
+def a_one_off_run_keeps_the_variable_of_its_service(leader, folder):
+    write(folder, {"environment": {"PGDATA": None}})
+    stored = stored_with(leader, folder, without_unset, None)
+    assert leader.translate(folder, stored, "run", "it", verb="compose") is None and leader.advised_lines() == ["it: environment: {PGDATA: VALUE}"], leader.output
+
+
 def a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder):
     write(folder, {"ports": ["8000:80"], "volumes": ["./closed:/closed:ro"]})
     stored = leader.translate(folder, {}, "--network=bridge")
@@ -125,6 +152,7 @@ def main():
             shutil.chown(path, folder.stat().st_uid, folder.stat().st_gid)
         each_harm_is_stopped_until_its_line_is_written(leader, folder)
         harmless_changes_pass(leader, folder)
+        a_one_off_run_keeps_the_variable_of_its_service(leader, folder)
         a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder)
 
 

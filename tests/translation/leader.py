@@ -57,7 +57,8 @@ class Leader(http.server.HTTPServer):
     def translate(self, folder, stored, *flags, client=MUSTER, verb="diff", restarts=False):
         """`stored` and the result map ids to definitions. The result is None if the CLI refuses the project. `restarts`: each service restarts anyway."""
         self.stored, self.sent, self.changes, self.restarts = stored, {}, [], restarts
-        done = subprocess.run([client, verb, "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
+        name = "--project-name" if verb == "compose" else "--name"
+        done = subprocess.run([client, verb, "-f", "compose.yaml", f"{name}=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
                               env={"OUT": "/out", "IMAGE": "app", "FROM_PROCESS": "text", "HOME": "/nonexistent", "DOCKER_HOST": f"unix://{folder}/no.sock"},
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=60, check=False)
         self.output = done.stdout
@@ -82,7 +83,7 @@ class Leader(http.server.HTTPServer):
     def response(self, path, body):
         if path == "/muster/apply":
             return self.dry_run("apps", json.loads(body)["definitions"][0].get("apps", []))
-        if path == "/muster/jobs":
+        if path == "/muster/jobs" and body:
             return self.dry_run("jobs", [entry["job"] for entry in json.loads(body)["jobs"]])
         # Like the real leader, show no field that is false.
         apps = [{**{key: value for key, value in app.items() if value is not False}, "tasks": app.get("tasks", [{"id": "task", "host": "one"}] * app.get("instances", 1))}

@@ -28,27 +28,6 @@ void cmp_settings_require(struct cmp_apps *all, const struct cmp_node *at)
     }
 }
 
-/* Whether the file runs a script with `sh -c`, which does not pass signals on. */
-static bool runs_below_shell(const struct cmp_app *a)
-{
-    static const char *const keys[] = {"entrypoint", "command"};
-    const char *before = "";
-    bool is_script = false;
-    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
-        CMP_EACH(word, cmp_get(a->service, keys[i]))
-        {
-            if (is_script) {
-                return strstr(word->text, "exec ") == NULL;
-            }
-            size_t len = strlen(before);
-            is_script = word->text[0] == '-' && strchr(word->text, 'c') != NULL &&
-                        len >= 2 && strcmp(before + len - 2, "sh") == 0;
-            before = word->text[0] == '-' ? before : word->text;
-        }
-    }
-    return false;
-}
-
 static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
@@ -57,9 +36,7 @@ static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
     }
     if (!a->is_job) {
         cmp_json_set(a->json, "dockerStop", json_true());
-        if ((a->must_stop_first || a->has_persistent_volume) && runs_below_shell(a)) {
-            cmp_kept_guard(all, a, CMP_KEPT_MUSTER_STOP, NULL);
-        }
+        cmp_kept_guard(all, a, CMP_KEPT_MUSTER_STOP, NULL);
     } else if (cmp_member(cmp_get(own, "labels"), PLUG_LABEL_DOCKER_STOP) == NULL) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_DOCKER_STOP,
                      json_string("true"));

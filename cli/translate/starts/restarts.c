@@ -98,6 +98,9 @@ void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
         if (rule.kind == RESTART_NO || rule.retries > 0) {
             write_limit(a, rule);
         }
+        if (rule.kind == RESTART_UNWRITTEN) {
+            cmp_kept_guard(all, a, CMP_KEPT_ENDLESS_RESTARTS, NULL);
+        }
     } else if (rule.kind != RESTART_UNWRITTEN) {
         cmp_warn(all->r, rule.at,
                  "'%s: %s' has no effect. Muster restarts a service whenever it exits, "
