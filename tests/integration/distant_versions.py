@@ -88,15 +88,17 @@ def a_distant_cli_only_reads():
                 cluster.when_unlocked(lambda: request(master.api, "DELETE", "/v2/apps/sleeper"))
                 c.wait_quiet()
 
-        # An old leader has no check, so the CLI must not send the change. This one poses as a neighbour, so only its own check stops it.
+        # An old leader has no check, so the CLI must not send the change. This one poses as another program, so only its own check stops it.
         def cli(*words):
             return subprocess.run([*prefix, cluster.MUSTER, f"--url=http://127.0.0.1:{master.api}", *words], capture_output=True, text=True, timeout=60)
-        prefix = with_version(c, version(-2))
-        copy = c.dir / f"{BUILD.name}-{version(-2)}"
-        copy.write_bytes(copy.read_bytes().replace(f"muster/{version(-2)}".encode(), f"muster/{OWN}".encode()))
         c.accepted("POST", "/v2/apps", {**APP, "instances": 0})
+        restart(c, master, version(2))
+        c.wait_quiet()
+        prefix = with_version(c, OWN)
+        copy = c.dir / f"{BUILD.name}-{OWN}"
+        copy.write_bytes(copy.read_bytes().replace(f"muster/{OWN}".encode(), f"client/{OWN}".encode()))
         done = cli("app", "scale", "sleeper", "1")
-        check(done.returncode != 0 and f"the cluster to {version(-1)}" in done.stderr, "the CLI names the release to go through", done)
+        check(done.returncode != 0 and f"the cluster to {version(1)}" in done.stderr, "the CLI names the release to go through", done)
         check(c.app("/sleeper")["instances"] == 0, "it has sent no change")
         check("sleeper" in cli("app", "list").stdout, "it still reads")
 
