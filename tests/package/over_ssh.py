@@ -136,7 +136,8 @@ def interrupt(laptop, command, victims):
 
 def an_old_plugin_on_one_host_stops_the_whole_upgrade(laptop, hosts):
     old, flags = version_on(hosts[0]), "/etc/muster/agent.conf"
-    call("cc", "-shared", "-fPIC", f"-I{ROOT}/core/include", "-DX_MINOR=12", '-DX_NAME="old"', "-o", "/run/api_old.so", ROOT / "tests/unit/runtime/plugins/broken.c")
+    call("cc", "-shared", "-fPIC", f"-I{ROOT}/core/include", "-DX_MINOR=12", '-DX_NAME="old"', "-Wl,--defsym=mu_fail=0",  # it is only listed
+         "-o", "/run/api_old.so", ROOT / "tests/unit/runtime/plugins/broken.c")
     hosts[-1].run(f"mkdir /opt/plugins; printf 'plugin_dir=/opt/plugins\\napi=muster,old\\n' >>{flags}")
     hosts[-1].copy("/run/api_old.so", "/opt/plugins/api_old.so")
     check("/opt/plugins/api_old.so" in type_in(laptop, "muster upgrade new.deb", 1, "No host was changed"), "the command names the plugin")
