@@ -553,7 +553,7 @@ int master_query(
     case PLUG_Q_CLONES:
         return leading ? each_agent(&s, key, clone_row) : 0;
     case PLUG_Q_DISTANT_AGENTS:
-        return leading ? master_distant_query(m, cb, arg) : 0;
+        return master_distant_query(m, cb, arg);
     case MU_Q_FRAMEWORKS:
         return leading ? each_framework(&s, key, framework_row) : 0;
     case MU_Q_TASKS:

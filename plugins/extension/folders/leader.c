@@ -163,8 +163,8 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     }
     const char *reason = plug_text(answer, "reason");
     bool is_done = json_is_true(json_object_get(answer, "ok"));
-    bool is_unable = strcmp(reason, UNABLE_AGENT) == 0 ||
-                     json_is_true(json_object_get(answer, "too_large"));
+    bool is_too_large = json_is_true(json_object_get(answer, "too_large"));
+    bool is_unable = is_too_large || strcmp(reason, UNABLE_AGENT) == 0;
     o->is_answered = true;
     if (is_done ? o->step != STEP_PLACE : is_unable && o->step == STEP_FOLLOW) {
         fld_job_wishes_remove(&l->of_jobs, o->volume_id, o->jobs_serial);
@@ -202,7 +202,6 @@ static bool send_order(struct fld_order *o, json_t *body)
                                SILENCE_MS};
     if (folder_steps[o->step].is_for_stage) {
         order.path = FLD_STAGE_PATH;
-        order.unsupported = UNABLE_AGENT;
     }
     json_object_set_new(body, "step", json_string(folder_steps[o->step].name));
     json_object_set_new(body, "volume", json_string(o->volume_id));

@@ -40,6 +40,9 @@ const char *master_distant_judge(struct master *m, const struct mu_agent_info *i
 
 int master_distant_query(const struct master *m, mu_row_cb cb, void *arg)
 {
+    if (m->mode != MASTER_LEADING) {
+        return 0;
+    }
     int rows = 0;
     for (size_t i = 0; i < m->leadership->distant.count; i++) {
         const struct master_distant_agent *a = &m->leadership->distant.v[i];
