@@ -607,14 +607,14 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     (void)json_object_set(app, "cpus", json_object_get(stored, "cpus"));
     (void)json_object_set(app, "mem", json_object_get(stored, "mem"));
     cmp_json_set(app, "portDefinitions", json_array());
-    bool retires_now = !cli_is_volume_owner(stored);
-    /* The default is the host's network, which only an admin may use. If a CLI before
-     * 0.5.0 has stored that, the leader corrects it with the app's next change. */
-    if (retires_now ||
-        cli_find(json_object_get(stored, "networks"), "mode", "host") == NULL) {
-        cmp_json_set(app, "networks", json_pack("[{ss}]", "mode", "none"));
-    }
-    if (retires_now) {
+    /* The default is the host's network, which only an admin may use. */
+    cmp_json_set(app, "networks", json_pack("[{ss}]", "mode", "none"));
+    if (cli_is_volume_owner(stored)) {
+        /* Its stored label must not show as a change. This fails if it has none. */
+        (void)json_object_set(
+            json_object_get(app, "labels"), PLUG_LABEL_IMAGE_ID,
+            json_object_get(json_object_get(stored, "labels"), PLUG_LABEL_IMAGE_ID));
+    } else {
         cmp_note(all,
                  json_sprintf("%s is no longer in the file. It stops, and stays with 0 "
                               "instances, because other services use its volumes.",
