@@ -124,7 +124,9 @@ static bool is_restarted_worker(const struct stored_service *s)
 {
     size_t i;
     const json_t *task, *tasks = json_object_get(s->task, "tasks");
-    bool is_restarted = false;
+    /* Between two restarts, it has no task. */
+    bool is_restarted =
+        cli_integer(s->task, "instances") > 0 && json_array_size(tasks) == 0;
     json_array_foreach (tasks, i, task) {
         is_restarted |=
             time_of(task, "stagedAt") > time_of(task, "version") + LATE_START_MS;
