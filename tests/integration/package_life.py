@@ -1,6 +1,7 @@
 """What dpkg does to a host's flags and data. story_of_2014.py runs these cases last, in its private copies of /usr, /etc and /var."""
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -11,7 +12,13 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CONFIG, STATE = pathlib.Path("/etc/muster"), pathlib.Path("/var/lib/muster")
 ELECTION = pathlib.Path("/var/lib/muster-zookeeper")
 FILES = [CONFIG / "master.conf", CONFIG / "agent.conf"]
-START = "/usr/lib/muster/start"
+START, DEFAULTS = "/usr/lib/muster/start", pathlib.Path("/etc/default/muster")
+SYSTEMCTL = """#!/bin/sh
+case $1 in
+show) echo "$UNIT_VARIABLES" ;;
+*) [ "$1 $3" = "$IN_USE.service" ] ;;
+esac
+"""
 
 
 def run(*words, works=True, **variables):
@@ -125,13 +132,52 @@ def an_upgrade_is_refused_from_afar_and_while_an_old_plugin_is_configured():
                 install()  # a plugin that no flag loads stops nothing
 
 
+def an_upgrade_from_open_defaults_needs_the_operators_decision():
+    """tests/package/open_clusters.py has real hosts."""
+    def ask(in_use, passes, old="0.6.0+git1.abc", **variables):
+        return run("sh", SOURCE / "scripts/debian/preinst", "check", old, "0.7.0", works=passes, PATH=f"{folder}:/usr/sbin:/usr/bin", IN_USE=in_use, **variables)
+
+    clients = "http_credentials=/users\nauthenticate_http_readonly\nauthenticate-http-readwrite=true\n"
+    master, agent, scheduler = "is-active muster-master", "is-enabled muster-agent", "is-active muster-scheduler"
+    with tempfile.TemporaryDirectory() as folder:
+        install_release(folder)
+        pathlib.Path(folder, "systemctl").write_text(SYSTEMCTL)
+        pathlib.Path(folder, "systemctl").chmod(0o755)
+        for in_use, flags, passes in (("nothing", "", True), (master, "ip=127.0.0.1", False), (master, "credentials=/users", False), (master, clients, False),
+                                      (master, clients + "authenticate_agents", True), (master, clients + "authenticate_slaves=True", True),
+                                      (master, clients + "authenticate_agents\nno-authenticate_http_frameworks", False), (master, "http_credentials=ann:secret", False),
+                                      (agent, clients, True), (agent, "http_credentials=/users\nauthenticate_http_readwrite", False),
+                                      (scheduler, "http_credentials=ann:secret", True), (scheduler, "http_credentials=file:///users", False)):
+            (CONFIG / f"{in_use.split('-')[-1]}.conf").write_text(flags + "\n")
+            ask(in_use, passes)
+        for file in CONFIG.glob("*.conf"):
+            file.write_text("")
+        ask(master, True, old="0.7.0+git1.abc")
+        ask(master, True, UNIT_VARIABLES='"OTHER=a b" MUSTER_OPEN_CLUSTER=true')
+        ask(master, False, UNIT_VARIABLES="MUSTER_OPEN_CLUSTER=maybe")
+        ask(master, False, MUSTER_OPEN_CLUSTER="true")  # apt's variables do not reach the services
+        check("sudo tee" in ask(master, False, SUDO_USER="ann"), "the commands for a user of sudo have sudo")
+        for in_use in master, agent, scheduler, "is-enabled marathon":
+            commands = re.findall(r"(?m)^    (.*MUSTER_OPEN_CLUSTER=(\w+).*)", ask(in_use, False))
+            check([value for _, value in commands] == ["true", "false"], "the refusal has a command for each decision", commands)
+            for command, value in commands:
+                run("sh", "-c", command)
+                ask(in_use, True)
+                DEFAULTS.unlink()
+        (CONFIG / "secure").mkdir()
+        (CONFIG / "secure/host.pem").touch()
+        ask(master, True)
+    start_afresh()
+
+
 def a_purge_keeps_the_data_and_the_host_stays_secure():
     start_afresh()
     said = install()
     check(said.index("muster init --start") < said.index("'join'") and "systemctl" not in said, "a new host is shown the secure ways", said)
     check(all(f.read_text() == (SOURCE / "scripts/debian" / f.name).read_text() for f in FILES), "a new host gets both files")
+    DEFAULTS.write_text("MUSTER_OPEN_CLUSTER=true\n")
     said = dpkg("--purge", "muster")
-    check(not CONFIG.exists() and "rm -rf" not in said, "nothing stays of a host that has no data", said)
+    check(not CONFIG.exists() and not DEFAULTS.exists() and "rm -rf" not in said, "nothing stays of a host that has no data", said)
 
     install()
     run("muster", "init")
@@ -167,4 +213,4 @@ def a_purge_keeps_the_data_and_the_host_stays_secure():
 
 
 CASES = (no_upgrade_asks_about_the_flags_or_replaces_them, an_upgrade_is_refused_from_afar_and_while_an_old_plugin_is_configured,
-         a_purge_keeps_the_data_and_the_host_stays_secure)
+         an_upgrade_from_open_defaults_needs_the_operators_decision, a_purge_keeps_the_data_and_the_host_stays_secure)

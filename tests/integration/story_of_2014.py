@@ -31,7 +31,7 @@ for top in usr etc var; do
     mount -t overlay overlay -o "lowerdir=/$top,upperdir=$1/$top,workdir=$1/$top.work" "/$top"
 done
 mount -t tmpfs tmpfs /run
-rm -rf /etc/muster /etc/mesos* /etc/marathon /etc/default/mesos* /etc/default/marathon /var/lib/muster /var/lib/mesos
+rm -rf /etc/muster /etc/default/muster /etc/mesos* /etc/marathon /etc/default/mesos* /etc/default/marathon /var/lib/muster /var/lib/mesos
 dpkg --no-triggers --force-confmiss -i "$2" >&2
 shift 2
 exec "$@"

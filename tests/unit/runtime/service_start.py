@@ -12,7 +12,7 @@ import tempfile
 START = sys.argv[1]
 SHOW = """#!/bin/sh
 printf '%s\\n' "$@"
-env | grep -E '^(MESOS_|MARATHON_|MUSTER_DOCKER|MUSTER_SECRETS|MUSTER_REQUIRE)' | sort
+env | grep -E '^(MESOS_|MARATHON_|MUSTER_DOCKER|MUSTER_SECRETS|MUSTER_REQUIRE|MUSTER_OPEN)' | sort
 cat "$MUSTER_CONFIG_ROOT/slept" 2>/dev/null
 ulimit -n
 """
@@ -47,8 +47,12 @@ def check(what, got, wanted, missing=()):
 
 def check_late_addresses():
     alone = {"link": "lo UNKNOWN\ndocker0 UP\nveth1@if2 UP\n", "address": "lo UNKNOWN 127.0.0.1/8\ndocker0 UP 172.17.0.1/16\n", "run/other": ""}
-    booting = {**alone, "link": alone["link"] + "eth0 DOWN\n"}
-    for what, files, more, sleeps in (("only loopback", alone, [], 0),
+    closed = {**alone, "link": alone["link"] + "eth0 DOWN\n"}
+    booting = {**closed, "etc/default/muster": "MUSTER_OPEN_CLUSTER=true"}
+    for what, files, more, sleeps in (("only loopback", alone, ["--open_cluster"], 0),
+                                      ("no passwords", closed, [], 0),
+                                      ("a closed host", {**closed, "etc/default/muster": "MUSTER_OPEN_CLUSTER=false"}, [], 0),
+                                      ("passwords", {**closed, "etc/muster/master.conf": "credentials=/c", "late": "eth0 UP 10.0.0.1/24\n"}, [], 1),
                                       ("an address", {**booting, "address": "eth0 UP 10.0.0.1/24\n"}, [], 0),
                                       ("a late address", {**booting, "late": "eth0 UP 10.0.0.1/24\n"}, [], 1),
                                       ("no carrier", {**booting, "address": "eth0 DOWN 10.0.0.1/24\n"}, [], 60),
@@ -95,6 +99,9 @@ def main():
     check("a master beside Mesos", flags(beside, "master"), ["--work_dir=/var/lib/muster/master"], foreign)
     check("an agent beside Mesos", flags(beside, "agent"), ["--work_dir=/var/lib/muster/agent", "MUSTER_DOCKER_NAME_PREFIX=muster-"], foreign)
     check("a scheduler beside Marathon", flags(beside, "scheduler"), ["MARATHON_MESOS_USER=root"], foreign)
+    for files in mesosphere, beside:
+        for role in "master", "agent", "scheduler":
+            check(f"an open {role}", flags({**files, "etc/default/muster": "MUSTER_OPEN_CLUSTER=true\n"}, role), ["MUSTER_OPEN_CLUSTER=true"])
 
     got = flags(mesosphere, "master")
     check("Mesosphere's master", got, [
