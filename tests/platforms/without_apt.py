@@ -3,6 +3,7 @@
 The base image has all packages already, because the test has no network."""
 import contextlib
 import hashlib
+import itertools
 import os
 import pathlib
 import re
@@ -89,13 +90,29 @@ def page(port):
         return call("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/")
 
 
+def status_for_nobody(url, *options):
+    return call("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", *options, url)
+
+
+def only_the_password_opens_the_relay(output):
+    password = re.search(r"with the password (\w+)", output)[1]
+    for url in "http://127.0.0.1:8080/v2/apps", "http://127.0.0.1:5050/state", "http://127.0.0.1:5051/state":
+        got = [status_for_nobody(url), status_for_nobody(url, "-d", "{}"), status_for_nobody(url, "-u", f"admin:{password}")]
+        check(got == ["401", "401", "200"], f"{url} demands the printed password", got)
+    check(password not in call("ps", "-eww", "-o", "args"), "no command line has the password")
+    for command in re.search(r"Try:(.*\n.*)", output)[1].splitlines():
+        laptop.run(command)
+
+
 def the_quickstart_serves_the_sample_on_loopback():
     with laptop.start("scripts/quickstart") as process:
-        check(any(line.startswith("Ctrl-C") for line in process.stdout), "the quickstart starts")
+        output = "".join(itertools.takewhile(lambda line: not line.startswith("Ctrl-C"), process.stdout))
+        check("Muster is running" in output, "the quickstart starts", output[-3000:])
         try:
             wait(lambda: page(8000) == "Hello from Muster\n" and "page.js" in call("curl", "-sL", "--noproxy", "*", "http://127.0.0.1:8080/"), "the sample and the web UI respond")
             listeners = call("ss", "-Hltn").split()[3::5]
             check(listeners and all(one.startswith("127.0.0.1:") for one in listeners), "only loopback has ports", listeners)
+            only_the_password_opens_the_relay(output)
             laptop.run("scripts/quickstart", status=1)
             check(page(8000), "a second start leaves the first alone")
         finally:
