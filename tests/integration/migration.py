@@ -123,6 +123,7 @@ class Site:
         self.agents = [Service("agent", h, self.dir / h.name, f"--cgroups_root={self.dir.name}-muster", *engine) for h in self.workers]
         for service in (self.master, *self.agents):
             service.configure("etc/muster/zk", lambda text: text.replace("zk://zk1:2181,zk2:2181,zk3:2181", zk))
+            service.configure("etc/default/muster")
         self.commands = []
 
     def __enter__(self):
