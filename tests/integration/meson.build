@@ -175,6 +175,7 @@ scripts = [
     ['operator_events', 300, 'root'],
     ['operators', 300, 'root docker'],
     ['outages', 400, 'root'],
+    ['open_clusters', 1800, 'root package long', {'script': '../package/open_clusters'}],
     ['over_ssh', 1800, 'root package long', {'script': '../package/over_ssh'}],
     ['own_zookeeper', 900, 'root package', {'script': '../package/own_zookeeper'}],
     ['owned_fields', 600, 'root'],
