@@ -17,6 +17,7 @@ const struct plugin_defaults plugin_defaults = {
     .memory_registry = "in_memory",
     .disk_registry = "replicated_log",
     .disk_registry_alias = "log_storage", /* Mesos accepts both names */
+    .peers_flag = "log_peers",
     .native = "mesos",
     .native_alias = "native",
     .placed = {{"replicated_log", "work_dir"}, {"zk", "zk"}},

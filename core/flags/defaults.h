@@ -25,6 +25,7 @@ struct plugin_defaults {
     const char *memory_registry;
     const char *disk_registry; /* also the name of its folder in --work_dir */
     const char *disk_registry_alias;
+    const char *peers_flag;            /* of that registry: the other masters */
     const char *native, *native_alias; /* a containerizer */
     /* The registries whose place follows from the core's flags, and that flag. */
     struct {

@@ -7,6 +7,7 @@ runtime_sources += files(
     'foreign_flags.c',
     'options.c',
     'options_table.c',
+    'passwords.c',
     'task_variables.c',
 )
 

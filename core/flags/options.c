@@ -21,6 +21,7 @@
 #include "domain/role_weights.h"
 #include "flags/built_plugins.h"
 #include "flags/defaults.h"
+#include "flags/passwords.h"
 #include "system/default_dir.h"
 #include "system/file.h"
 #include "system/host_address.h"
@@ -219,22 +220,14 @@ static void select_for_scheduler(struct check *c, struct options_selection *out)
     }
 }
 
-static const char *default_registry(const struct mu_flags *flags, const char *election)
-{
-    if (is_service_election(election)) {
-        return service->registry; /* other masters cannot read this master's disk */
-    }
-    /* The replicated log needs a directory. Without --work_dir, the master keeps its
-     * records in memory only. */
-    return mu_flags_string(flags, "work_dir") != NULL ? plugin_defaults.disk_registry
-                                                      : plugin_defaults.memory_registry;
-}
-
 static void select_registries(const struct mu_flags *flags, struct options_selection *out)
 {
     out->registry = mu_flags_string(flags, "registry");
     if (out->registry == NULL) {
-        out->registry = default_registry(flags, out->election);
+        /* Other masters cannot read this master's disk. */
+        out->registry = is_service_election(out->election)
+                            ? service->registry
+                            : plugin_defaults.disk_registry;
     }
     out->registry = defaults_registry_name(out->registry);
     out->app_registry = mu_flags_string(flags, "app_registry");
@@ -507,15 +500,23 @@ static char *resolve_fixed_master(struct check *c,
     return masters;
 }
 
-static char *default_work_dir(struct check *c)
+/* An agent always needs a directory. A master needs one for the default registry. With a
+ * written --registry, a missing --work_dir is more likely a mistake. */
+static void choose_work_dir(struct check *c, struct options *o)
 {
     const struct default_dir_env env = default_dir_env();
-    struct mu_error err;
-    char *path = default_dir_prepare(&env, &err);
-    if (path == NULL) {
+    struct mu_error err = {0};
+    o->has_default_state = is_master(c->command) &&
+                           !mu_flags_is_set(c->flags, "registry") &&
+                           !is_service_election(o->plugins.election);
+    if (is_agent(c->command)) {
+        o->work_dir = default_dir_prepare(&env, &err);
+    } else if (o->has_default_state) {
+        o->work_dir = default_dir_of_master(&env, o->master_port, &err);
+    }
+    if (o->work_dir == NULL && err.code != 0) {
         complain(c, "%s", err.text);
     }
-    return path;
 }
 
 static void resolve_work_dir(struct check *c, struct options *o)
@@ -527,8 +528,7 @@ static void resolve_work_dir(struct check *c, struct options *o)
         o->log_umask = umask(022);
     }
     if (given == NULL) {
-        /* An agent always needs a directory, but a master can run without one. */
-        o->work_dir = is_agent(c->command) ? default_work_dir(c) : NULL;
+        choose_work_dir(c, o);
         return;
     }
     if (given[0] == '\0') {
@@ -544,16 +544,6 @@ static void resolve_work_dir(struct check *c, struct options *o)
 }
 
 /* ---- addresses ---- */
-
-static bool is_any(const char *ip)
-{
-    return strcmp(ip, "0.0.0.0") == 0 || strcmp(ip, "::") == 0;
-}
-
-static bool is_loopback(const char *ip)
-{
-    return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
-}
 
 /* Run the command and read the address that it prints, as Mesos does. Returns NULL if the
  * command fails or prints no address. */
@@ -578,6 +568,14 @@ static char *discover_ip(struct check *c, const char *command)
     return mu_xstrdup(ip);
 }
 
+/* A daemon that serves only its own machine must still listen where it advertises. */
+static const char *default_listen_ip(const struct check *c, const struct options *o)
+{
+    const char *advertised = mu_flags_string(c->flags, "advertise_ip");
+    bool needs_all = advertised != NULL && strcmp(advertised, "127.0.0.1") != 0;
+    return o->serves_own_machine && !needs_all ? "127.0.0.1" : "0.0.0.0";
+}
+
 static void resolve_listen_ips(struct check *c, struct options *o)
 {
     check_ip(c, "ip");
@@ -591,7 +589,8 @@ static void resolve_listen_ips(struct check *c, struct options *o)
     }
     /* After an error, continue with --ip, so that the user sees all mistakes at once. */
     if (o->listen_ip == NULL) {
-        o->listen_ip = mu_xstrdup(mu_flags_string(c->flags, "ip"));
+        const char *ip = mu_flags_string(c->flags, "ip");
+        o->listen_ip = mu_xstrdup(ip != NULL ? ip : default_listen_ip(c, o));
     }
     const char *marathons = NULL;
     if (has_scheduler(c->command)) {
@@ -610,6 +609,21 @@ static uint16_t port_of(const struct check *c, const char *flag)
     return port < 0 || port > UINT16_MAX ? 0 : (uint16_t)port;
 }
 
+/* With a loopback address, the name is "localhost", because the system's host name may
+ * resolve to an address at which this process does not listen. But constraints and
+ * volumes name an agent's host. So an agent has the same name with and without passwords.
+ */
+static bool is_named_localhost(const struct check *c, const struct options *o)
+{
+    bool has_default_ip = !mu_flags_is_set(c->flags, "ip") &&
+                          !mu_flags_is_set(c->flags, "ip_discovery_command") &&
+                          !mu_flags_is_set(c->flags, "advertise_ip");
+    mu_auto_free char *ip = c->command == OPTIONS_AGENT && has_default_ip
+                                ? host_address_find()
+                                : mu_xstrdup(o->advertise_ip);
+    return host_address_is_loopback(ip);
+}
+
 /* Find the addresses to listen on, and the addresses to advertise to other hosts. */
 static void resolve_addresses(struct check *c, struct options *o)
 {
@@ -617,7 +631,7 @@ static void resolve_addresses(struct check *c, struct options *o)
     check_ip(c, "advertise_ip");
     const char *told = mu_flags_string(c->flags, "advertise_ip");
     /* 0.0.0.0 means every address of this host. Other hosts cannot connect to it. */
-    if (told == NULL && !is_any(o->listen_ip)) {
+    if (told == NULL && !host_address_is_any(o->listen_ip)) {
         told = o->listen_ip;
     }
     o->advertise_ip = told != NULL ? mu_xstrdup(told) : host_address_find();
@@ -631,9 +645,7 @@ static void resolve_addresses(struct check *c, struct options *o)
     if (hostname == NULL && !mu_flags_bool(c->flags, "hostname_lookup")) {
         hostname = o->advertise_ip;
     } else if (hostname == NULL) {
-        /* With a loopback address, keep the name "localhost". The system's host name may
-         * resolve to an address at which this process does not listen. */
-        if (!is_loopback(o->advertise_ip)) {
+        if (!is_named_localhost(c, o)) {
             /* after an error, the name stays "localhost" */
             (void)uv_os_gethostname(system_name, &size);
         }
@@ -693,6 +705,8 @@ int options_resolve(uint32_t command,
     /* Continue after each mistake, so that the user sees all mistakes at once. */
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
     out->roles = out->plugins.roles;
+    out->serves_own_machine =
+        !passwords_are_given(command, flags) && !passwords_are_optional(flags);
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
     check_service_urls(&c);
     check_security(&c);

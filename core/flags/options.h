@@ -57,11 +57,14 @@ struct options {
     uint32_t roles;               /* enum mu_roles */
     const struct mu_flags *flags; /* the core's flags */
     struct options_selection plugins;
-    char *work_dir;     /* absolute; NULL: a master that stores nothing */
-    char *listen_ip;    /* "0.0.0.0" */
-    char *marathon_ip;  /* address for the app scheduler's API */
-    char *advertise_ip; /* address at which others reach this host */
-    char *hostname;     /* advertised */
+    char *work_dir; /* absolute; NULL: a master that stores nothing */
+    /* --work_dir is not given, and the master stores its state in the default. */
+    bool has_default_state;
+    bool serves_own_machine; /* see passwords.h */
+    char *listen_ip;         /* "0.0.0.0" */
+    char *marathon_ip;       /* address for the app scheduler's API */
+    char *advertise_ip;      /* address at which others reach this host */
+    char *hostname;          /* advertised */
     /* The ports to listen on. A port is 0 if the system chooses it, or if this process
      * does not have that role. */
     uint16_t master_port, marathon_port, agent_port;

@@ -89,9 +89,11 @@ static const struct option option_table[] = {
 
     /* ---- addresses ---- */
     {OPTIONS_MASTER | OPTIONS_AGENT | OPTIONS_SCHEDULER,
-     .flag = {"ip", MU_FLAG_STRING, 0, "0.0.0.0", "ADDRESS", "Address to listen on."}},
-    /* Any client that can reach the APIs can run commands on this host. `muster local` is
-     * for trying Muster, so by default it serves only this host. */
+     .flag = {"ip", MU_FLAG_STRING, 0, NULL, "ADDRESS",
+              "Address to listen on. Default: 0.0.0.0 with passwords or --open_cluster, "
+              "and otherwise 127.0.0.1."}},
+    /* `muster local` is for trying Muster, so it stays on loopback even with passwords.
+     */
     {OPTIONS_LOCAL,
      .flag = {"ip", MU_FLAG_STRING, 0, "127.0.0.1", "ADDRESS", "Address to listen on."}},
     {ALL,
@@ -165,14 +167,15 @@ static const struct option option_table[] = {
     {ALL,
      .flag = {"http_host_names", MU_FLAG_LIST, FLAGS_YIELDS, NULL, "NAME,...",
               "Serve plain HTTP only for these host names, and safe names such as IP "
-              "addresses and localhost; * for all. Default: all, but only the safe names "
-              "for a new 'muster local' that listens on loopback without passwords."}},
-    {OPTIONS_LOCAL,
-     .flag = {"safe_names_on_loopback", MU_FLAG_BOOL, MU_FLAG_HIDDEN | FLAGS_YIELDS, NULL,
-              NULL,
-              "Whether the default of --http_host_names is that of a new cluster."}},
+              "addresses and localhost; * for all. Default: all with passwords or "
+              "--open_cluster, and otherwise only the safe names."}},
 
     /* ---- access ---- */
+    {ALL,
+     .flag = {"open_cluster", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
+              "Serve other machines and all local users without passwords, as Mesos "
+              "does. Everybody who reaches the ports can then run commands as root. "
+              "Passwords are checked only where a flag --authenticate_... asks for it."}},
     {SCHEDULERS,
      .flag = {"credentials", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the names and secrets of users, agents and masters: JSON as in "
@@ -180,26 +183,29 @@ static const struct option option_table[] = {
     {ALL, .flag = {"http_credentials", MU_FLAG_STRING,
                    MU_FLAG_SECRET | FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|USER:PASSWORD",
                    "Additional users: a file with names and secrets, or USER:PASSWORD as "
-                   "in Marathon. With USER:PASSWORD, all clients must sign in."}},
+                   "in Marathon."}},
     {ALL,
      .flag = {"credential", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the name and the secret with which this process signs in to "
-              "masters. Default for a master: the first entry of --credentials."}},
-    {ALL, .flag = {"authenticate_http_readonly", MU_FLAG_BOOL, FLAGS_YIELDS, "false",
-                   NULL, "Require authentication for read access."}},
-    {ALL,
-     .flag = {"authenticate_http_readwrite", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-              "Require authentication for changes, and to run commands in tasks."}},
-    {MASTERS, .flag = {"authenticate_agents", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-                       "Agents and other masters must sign in."}},
+              "masters. Default for a master: its first user. Without other passwords, "
+              "clients sign in with this one."}},
+    {ALL, .flag = {"authenticate_http_readonly", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
+                   "Require authentication for read access. Default: true with "
+                   "passwords, unless --open_cluster is given."}},
+    {ALL, .flag = {"authenticate_http_readwrite", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
+                   "Require authentication for changes, and to run commands in tasks. "
+                   "Default: true with passwords, unless --open_cluster is given."}},
+    {MASTERS, .flag = {"authenticate_agents", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
+                       "Agents and other masters must sign in. Default: true with "
+                       "passwords, unless --open_cluster is given."}},
     {MASTERS,
      .flag = {"authenticate_http_frameworks", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
-              "Frameworks that use Mesos' API must sign in. Default: as "
-              "--authenticate_http_readwrite."}},
+              "Frameworks that use Mesos' API must sign in. Default: true with "
+              "passwords; with --open_cluster, as --authenticate_http_readwrite."}},
     {MASTERS,
-     .flag = {"authenticate_frameworks", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-              "Schedulers that use libmesos must sign in. Always on if HTTP frameworks "
-              "must sign in."}},
+     .flag = {"authenticate_frameworks", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
+              "Schedulers that use libmesos must sign in. Default: true with passwords; "
+              "with --open_cluster, as --authenticate_http_frameworks."}},
     {MASTERS,
      .flag = {"require_peer_address_ip_match", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
               "For schedulers that use libmesos: the master connects back only to the IP "
@@ -274,17 +280,20 @@ static const struct option option_table[] = {
               "--disable_http closes that port when there is one for https."}},
 
     /* ---- storage and log ---- */
-    {OPTIONS_MASTER | OPTIONS_SCHEDULER,
+    {OPTIONS_MASTER,
+     .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
+              "Directory for data that must survive a restart. Created if it does not "
+              "exist. Default without --zk and --registry: /var/lib/muster/master-PORT "
+              "for root, ~/.local/state/muster/master-PORT for others."}},
+    {OPTIONS_SCHEDULER,
      .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
               "Directory for data that must survive a restart. Created if it does not "
               "exist."}},
     {AGENTS,
-     .flag =
-         {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-          "Directory for data that must survive a restart, and for the "
-          "sandboxes of tasks. Created if it does not exist. Default: "
-          "/var/lib/muster/agent for root, ~/.local/state/muster for others; "
-          "'muster local' keeps its apps across restarts only when this flag is given."}},
+     .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
+              "Directory for data that must survive a restart, and for the "
+              "sandboxes of tasks. Created if it does not exist. Default: "
+              "/var/lib/muster/agent for root, ~/.local/state/muster for others."}},
     {ALL, .flag = {"log_format", MU_FLAG_STRING, 0, "text", "text|json",
                    "Format of log lines."}},
     {ALL, .flag = {"log_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",

@@ -190,7 +190,8 @@ struct rt_host {
     struct http_server *server;  /* NULL: no HTTP */
     struct http_client *client;  /* NULL: not needed yet */
     struct byte_streams streams; /* connections to other members of the cluster */
-    struct view *views;          /* the core's view is the last */
+    bool checks_servers;
+    struct view *views; /* the core's view is the last */
     MU_VEC(struct offer) offers;
     uint64_t random_pool[RANDOM_POOL];
     size_t random_left;
@@ -466,6 +467,11 @@ void rt_host_set_tls(struct rt_host *host, const struct tls_context *tls)
     host->streams.tls = tls;
 }
 
+void rt_host_check_servers(struct rt_host *host)
+{
+    host->checks_servers = true;
+}
+
 static int host_write_task(const struct mu_host *h,
                            const struct mu_task_info *task,
                            bool is_json,
@@ -543,7 +549,10 @@ static int host_stream_connect(const struct mu_host *h,
                                struct mu_stream **out,
                                struct mu_error *err)
 {
-    return byte_dial(&host_of(h)->streams, address, timeout_ms, events, arg, out, err);
+    /* Plugins also connect to tasks and to other servers. */
+    bool checks_server = host_of(h)->checks_servers && rt_host_plugin(h) == NULL;
+    return byte_dial(&host_of(h)->streams, address, timeout_ms, checks_server, events,
+                     arg, out, err);
 }
 
 /* Another program has deleted, replaced or truncated the file of an open journal. */

@@ -67,6 +67,10 @@ void rt_host_set_http_server(struct rt_host *host, struct http_server *server);
 struct tls_context;
 void rt_host_set_tls(struct rt_host *host, const struct tls_context *tls);
 
+/* Let the core's stream_connect() reach only servers that a trusted user of this machine
+ * runs. */
+void rt_host_check_servers(struct rt_host *host);
+
 /* Set the result of master_address. Call this before plugins start. The address is
  * copied. */
 void rt_host_set_master_address(struct rt_host *host, const char *address);

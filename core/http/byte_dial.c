@@ -26,6 +26,8 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "system/local_user.h"
+#include "system/socket_owner.h"
 #include "tls/tls_context.h"
 
 enum {
@@ -53,6 +55,7 @@ struct dial {
     char *address, *host;
 
     const struct tls_context *tls; /* NULL: plain connections */
+    bool checks_server;
     struct tls_session *session;
     char *read_buf;
     struct mu_buf early; /* decrypted bytes that came with the handshake */
@@ -206,11 +209,35 @@ static void shake_hands(struct dial *d)
     }
 }
 
+/* While a master is down, any user can listen at its port, and would then command the
+ * agents. A server on another machine has no owner, and is refused too. */
+static int check_server(struct dial *d)
+{
+    int fd = -1;
+    uid_t uid = 0;
+    int status = uv_fileno((uv_handle_t *)&d->tcp, &fd);
+    if (status == 0) {
+        status = socket_owner_of_server(fd, &uid);
+    }
+    if (status == 0 && local_user_is_trusted(uid)) {
+        return 0;
+    }
+    const struct local_user user = local_user_of(uid);
+    (void)snprintf(d->why, sizeof(d->why),
+                   "without passwords, the server must run on this machine as root or as "
+                   "a member of " LOCAL_USER_GROUPS ", but its user is %.40s",
+                   status == 0 ? user.name : "unknown");
+    return -EACCES;
+}
+
 static void on_connected(uv_connect_t *req, int status)
 {
     struct dial *d = req->data;
     if (status == UV_ECANCELED) {
         return; /* end_attempt() has closed the handle */
+    }
+    if (status == 0 && d->checks_server) {
+        status = check_server(d);
     }
     if (status < 0) {
         end_attempt(d, status);
@@ -332,6 +359,7 @@ static char *split(const char *address, const char **out_port)
 int byte_dial(struct byte_streams *set,
               const char *address,
               uint64_t timeout_ms,
+              bool checks_server,
               const struct mu_stream_events *events,
               void *arg,
               struct mu_stream **out,
@@ -373,6 +401,7 @@ int byte_dial(struct byte_streams *set,
     d->address = mu_xstrdup(address);
     d->host = mu_steal(&host);
     d->tls = set->tls;
+    d->checks_server = checks_server;
     d->stream = byte_stream_wait(set, timeout_ms, events, arg, on_stream_gone, d);
     /* Hold the stream, because the user may close it during a look-up that cannot be
      * cancelled. */

@@ -1008,6 +1008,7 @@ struct http_conn *http_conn_create(struct http_server *s,
     c->server = s;
     c->accepted_by = c->listener = l;
     c->events = events;
+    c->owner.status = -ENOENT;
     mu_list_init(&c->deferred_link);
     mu_list_init(&c->writes);
     mu_list_append(&s->conns, &c->link);

@@ -148,6 +148,7 @@ struct http_conn {
     uv_shutdown_t shutdown_req;
     unsigned open_handles;
     char peer[64];
+    struct http_owner owner;
     struct http_share *address; /* the usage of this address: http_share.h */
     struct http_share *client;  /* the usage of the current request's sender */
 
@@ -244,6 +245,7 @@ struct http_server {
     size_t bodies_held;          /* size of all large bodies, see cfg.max_bodies */
     struct mu_strings origins;   /* web origins that may send changes */
     char *hostname;              /* NULL: unknown */
+    bool allows_embedding;
     struct http_names names;
     struct http_gate gate;
     uint64_t crowd_told_until;

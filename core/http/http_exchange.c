@@ -238,8 +238,10 @@ void http_exchange_finish(struct mu_http_exchange *x)
 
 static struct http_visit visit_of(const struct http_conn *c)
 {
-    return (struct http_visit){
-        .request = &c->x.request, .action = c->x.action, .is_adopted = c->is_adopted};
+    return (struct http_visit){.request = &c->x.request,
+                               .action = c->x.action,
+                               .owner = &c->owner,
+                               .is_adopted = c->is_adopted};
 }
 
 void http_exchange_tell_gate(const struct http_conn *c, int status)
@@ -356,6 +358,11 @@ static const char *refuse_answer(struct http_conn *c, size_t len)
     bool is_behind = http_share_held(c->client, HTTP_RESOURCE_ANSWERS) > 0;
     return http_share_refuse(c, c->client, HTTP_RESOURCE_ANSWERS, s->unsent_held,
                              is_behind ? len : 0, s->cfg.max_unsent);
+}
+
+const struct http_owner *http_exchange_owner(struct mu_http_exchange *x)
+{
+    return &conn_of(x)->owner;
 }
 
 const char *http_exchange_path_key(struct mu_http_exchange *x)
@@ -635,6 +642,21 @@ static bool refuse_foreign(struct http_conn *c)
     return true;
 }
 
+/* Returns whether the request was refused. */
+static bool refuse_embedding(struct http_conn *c)
+{
+    const struct http_server *s = c->server;
+    if (s->allows_embedding || c->is_adopted ||
+        !http_origin_embeds(&c->x.request, &s->origins)) {
+        return false;
+    }
+    answer_error(c, 403,
+                 "only this server's own pages may embed its responses or use jsonp (to "
+                 "allow another page, name its origin in --access_control_allow_origin)",
+                 NULL);
+    return true;
+}
+
 /* Refuse the changes of a CLI whose version is too far from ours. It may still read, and
  * download a newer CLI. Returns whether the request was refused. */
 static bool refuse_version(struct http_conn *c)
@@ -743,7 +765,8 @@ static void dispatch(struct http_conn *c)
         answer_error(c, 503, why, NULL);
         return;
     }
-    if (refuse_host_name(c) || refuse_foreign(c) || refuse_version(c)) {
+    if (refuse_host_name(c) || refuse_foreign(c) || refuse_embedding(c) ||
+        refuse_version(c)) {
         return;
     }
     /* Browsers ask with OPTIONS what they may send, and never sign in for that. */

@@ -53,5 +53,6 @@ void http_exchange_terminate(struct http_conn *c);
 /* Return the key that was removed from the path of this request, or "". See
  * http_router_take_key(). */
 const char *http_exchange_path_key(struct mu_http_exchange *x);
+const struct http_owner *http_exchange_owner(struct mu_http_exchange *x);
 
 #endif

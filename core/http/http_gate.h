@@ -10,15 +10,25 @@
 #define MU_HTTP_HTTP_GATE_H
 
 #include <string.h>
+#include <sys/types.h>
 
 #include <muster/http.h>
 
 struct http_server;
 
+/* The user of this machine who has opened a connection. */
+struct http_owner {
+    /* 0, or an error of system/socket_owner.h. -ENOENT also if the gate needs no owner.
+     */
+    int status;
+    uid_t uid;
+};
+
 /* The request that the server passes to the callbacks of the gate. */
 struct http_visit {
     const struct mu_http_request *request;
     enum mu_action action;
+    const struct http_owner *owner;
     /* The request came through a connection that this process opened itself, to its
      * master. See http_server_adopt(). */
     bool is_adopted;
@@ -50,6 +60,7 @@ struct http_gate {
     /* Called after check() has admitted a request. The server keeps the number for struct
      * http_admission. May be NULL. */
     uint64_t (*ticket)(void *arg);
+    bool needs_owner; /* the server looks up the owner of each connection */
 };
 
 /* What the server remembers of a request that the gate has admitted. */

@@ -11,6 +11,7 @@
 #include "http/http_crowd.h"
 #include "http/http_exchange.h"
 #include "http/http_share.h"
+#include "system/socket_owner.h"
 
 /* After a failover, all agents connect at the same time. */
 enum { BACKLOG = 1024 };
@@ -74,6 +75,14 @@ static void find_peer(struct http_conn *c)
     }
 }
 
+static void find_owner(struct http_conn *c)
+{
+    int fd = -1;
+    if (uv_fileno(&c->io.handle, &fd) == 0) {
+        c->owner.status = socket_owner_of_client(fd, &c->owner.uid);
+    }
+}
+
 void http_listener_welcome(struct http_conn *c)
 {
     struct http_server *s = c->server;
@@ -114,6 +123,9 @@ static void accept_one(const struct http_socket *sock, uv_stream_t *listening)
     /* Find out if the client's host has vanished, even if nothing is sent. */
     (void)uv_tcp_keepalive(&c->io.tcp, 1, 60);
     find_peer(c);
+    if (s->gate.needs_owner) {
+        find_owner(c);
+    }
     char address[sizeof(c->peer)];
     http_share_address(c->peer, address);
     c->address = http_share_get(s, address);

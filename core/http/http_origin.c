@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/alloc.h"
+
 /* A master sets this header when it forwards a request to the leader. That master has
  * already checked the origin. A page of another site cannot set the header, because the
  * browser would first ask this server for permission. A page that uses DNS rebinding
@@ -133,6 +135,45 @@ enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
     bool is_browser = site != NULL || relation != NULL;
     return is_own || is_passed || is_near || !is_browser ? HTTP_ORIGIN_OK
                                                          : HTTP_ORIGIN_FOREIGN;
+}
+
+/* Whether the page at this URL has an allowed origin. The URL may be NULL. */
+static bool is_allowed_page(const struct mu_strings *allowed, const char *url)
+{
+    char origin[300] = "";
+    const char *rest = url != NULL ? strstr(url, "://") : NULL;
+    if (rest != NULL) {
+        int len = (int)(rest + 3 - url) + (int)strcspn(rest + 3, "/?#");
+        (void)snprintf(origin, sizeof(origin), "%.*s", len, url);
+    }
+    return is_allowed(allowed, origin);
+}
+
+/* Mesos' endpoints also accept a semicolon between parameters. */
+static bool asks_for_jsonp(const char *query)
+{
+    char name[8];
+    mu_auto_free char *copy = mu_xstrdup(query != NULL ? query : "");
+    for (char *at = strchr(copy, ';'); at != NULL; at = strchr(at, ';')) {
+        *at = '&';
+    }
+    return mu_http_query_get(copy, "jsonp", 0, name, sizeof(name)) != MU_E_NOT_FOUND;
+}
+
+bool http_origin_embeds(const struct mu_http_request *req,
+                        const struct mu_strings *allowed)
+{
+    const char *page = header(req, "Referer");
+    const char *mode = header(req, "Sec-Fetch-Mode");
+    const char *relation = header(req, "Sec-Fetch-Site");
+    bool is_embedded = mode != NULL && strcmp(mode, "no-cors") == 0 && relation != NULL &&
+                       strcmp(relation, "same-origin") != 0 &&
+                       strcmp(relation, "none") != 0;
+    /* Over plain HTTP, browsers send these two headers only to loopback, and a page can
+     * hide its Referer. So JSONP needs a Referer that is known to be good. */
+    bool is_jsonp =
+        asks_for_jsonp(req->query) && (page == NULL || !is_own_page(req, page));
+    return (is_embedded || is_jsonp) && !is_allowed_page(allowed, page);
 }
 
 /* ---- names of hosts ---- */

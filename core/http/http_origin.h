@@ -34,6 +34,11 @@ enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
                                            const char *hostname,
                                            const char **out_site);
 
+/* Whether a page of another origin than the allowed ones may be loading the response as a
+ * script, a style sheet or an image. Browsers apply no CORS check to such loads. */
+bool http_origin_embeds(const struct mu_http_request *req,
+                        const struct mu_strings *allowed);
+
 /* ---- names of hosts ---- */
 
 /* Decides whether an outside attacker could control a host name.

@@ -173,11 +173,17 @@ void http_server_set_hostname(struct http_server *s, const char *hostname)
     mu_text_set(&s->hostname, hostname);
 }
 
+void http_server_allow_embedding(struct http_server *s)
+{
+    s->allows_embedding = true;
+}
+
 void http_server_limit_names(struct http_server *s,
+                             enum http_names_scope scope,
                              const char *const *names,
                              size_t count)
 {
-    s->names.scope = count > 0 ? HTTP_NAMES_EVERYWHERE : HTTP_NAMES_ON_LOOPBACK;
+    s->names.scope = scope;
     for (size_t i = 0; i < count; i++) {
         /* Pages of the added names may send changes, which "*" must not allow. */
         if (strcmp(names[i], "*") == 0) {

@@ -20,6 +20,7 @@
 #include <muster/stream.h>
 
 #include "http/http_limits.h"
+#include "http/http_origin.h"
 
 struct byte_streams;
 struct http_server;
@@ -83,13 +84,16 @@ void http_server_set_guard(struct http_server *s,
 void http_server_allow_origins(struct http_server *s,
                                const char *const *origins,
                                size_t count);
+/* Let pages of every origin load responses as scripts: see http_origin_embeds(). */
+void http_server_allow_embedding(struct http_server *s);
 /* Set the name of this host. Web pages that were loaded under this name, or under another
  * name in the same registered domain, may send changes: see http_origin.h. The string is
  * copied. */
 void http_server_set_hostname(struct http_server *s, const char *hostname);
 /* Answer plain HTTP only under safe host names (http_origin.h) and under these, which are
- * copied. "*" allows all. Without any, only loopback connections are checked. */
+ * copied. "*" allows all. */
 void http_server_limit_names(struct http_server *s,
+                             enum http_names_scope scope,
                              const char *const *names,
                              size_t count);
 /* Set the function that writes the bodies of the server's own error answers. NULL: plain

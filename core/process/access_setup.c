@@ -17,6 +17,7 @@
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "flags/options.h"
+#include "flags/passwords.h"
 #include "host/host.h"
 #include "interfaces/identities.h"
 #include "join/secure_dir.h"
@@ -289,13 +290,18 @@ read_own(const struct access_setup *s, struct settings *out, struct mu_error *er
     return status;
 }
 
-/* Without --credential, a master uses the first entry of --credentials. All masters have
+/* Without --credential, a master uses its first user. All masters have
  * the same list, so they can sign in to each other with that entry. `muster scheduler`
  * has no such default, because its masters may be Mesos masters, which must not receive
  * the entry. */
 static const struct credentials *own_credential(const struct access_setup *s)
 {
-    return s->now.own != NULL || !is_master(s) ? s->now.own : s->now.users;
+    if (s->now.own != NULL || !is_master(s)) {
+        return s->now.own;
+    }
+    /* If members need not sign in, a user's password must not travel to them. */
+    bool needs_one = mu_flags_bool(s->options->flags, "authenticate_agents");
+    return s->now.users == NULL && needs_one ? s->now.http_users : s->now.users;
 }
 
 /* Tell the host how to check permissions, and how this process signs in. */
@@ -322,35 +328,42 @@ static void set_access(struct access_setup *s)
 
 /* ---- the gate ---- */
 
-/* True if --http_credentials is "user:password". As in Marathon, all clients must then
- * sign in, both to read and to change. */
-static bool has_pair(const struct access_setup *s)
-{
-    const char *value = text_flag(s, "http_credentials");
-    return value != NULL && value[0] != '/';
-}
-
 static void find_realms(const struct access_setup *s, bool out[ACCESS_REALM_COUNT])
 {
     const struct mu_flags *f = s->options->flags;
-    out[ACCESS_READ] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readonly");
-    out[ACCESS_CHANGE] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readwrite");
+    out[ACCESS_READ] = mu_flags_bool(f, "authenticate_http_readonly");
+    out[ACCESS_CHANGE] = mu_flags_bool(f, "authenticate_http_readwrite");
     out[ACCESS_MEMBERS] = is_master(s) && mu_flags_bool(f, "authenticate_agents");
-    /* A framework can run commands on all hosts. So by default, frameworks must sign in
-     * whenever people must sign in to make changes. An explicit value of
-     * --authenticate_http_frameworks overrides this default. */
     out[ACCESS_FRAMEWORKS] =
-        is_master(s) && (mu_flags_is_set(f, "authenticate_http_frameworks")
-                             ? mu_flags_bool(f, "authenticate_http_frameworks")
-                             : out[ACCESS_CHANGE]);
+        is_master(s) && mu_flags_bool(f, "authenticate_http_frameworks");
+}
+
+/* A daemon that has no other password accepts the one with which it signs in itself. */
+static const struct credentials *http_users(const struct access_setup *s)
+{
+    bool has_others =
+        s->now.users != NULL || s->now.http_users != NULL || s->now.token_key != NULL;
+    return has_others || passwords_are_optional(s->options->flags) ||
+                   text_flag(s, "credential") == NULL
+               ? s->now.http_users
+               : s->now.own;
+}
+
+static bool has_passwords(const struct access_setup *s)
+{
+    return s->now.users != NULL || http_users(s) != NULL;
 }
 
 static int check_realms(const struct access_setup *s,
                         const bool realms[ACCESS_REALM_COUNT],
                         struct mu_error *err)
 {
-    bool has_people =
-        s->now.users != NULL || s->now.http_users != NULL || s->now.token_key != NULL;
+    if (realms[ACCESS_MEMBERS] && s->now.token_key != NULL && !has_passwords(s)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "agents must sign in, but --jwt_secret_key gives them no "
+                       "password: name a file with credentials in --credentials");
+    }
+    bool has_people = has_passwords(s) || s->now.token_key != NULL;
     if (has_people || !(realms[ACCESS_READ] || realms[ACCESS_CHANGE] ||
                         realms[ACCESS_MEMBERS] || realms[ACCESS_FRAMEWORKS])) {
         return 0;
@@ -364,17 +377,12 @@ static int check_realms(const struct access_setup *s,
 
 static void warn_if_open(const struct access_setup *s, const bool *realms)
 {
-    const char *ip = s->options->listen_ip;
-    bool is_private = strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
-    if (!realms[ACCESS_CHANGE] && !is_private) {
-        mu_auto_free char *remedy =
-            mu_xasprintf("muster init, or --%s=FILE --authenticate_http_readwrite",
-                         can_lead(s) ? "credentials" : "http_credentials");
+    if (!realms[ACCESS_CHANGE] && !s->options->serves_own_machine) {
         s->host->log(
             s->host, MU_WARN,
             "everybody who reaches the ports of this process can run commands on "
             "the hosts of the cluster",
-            "ip=%s protect_with=%s", ip, remedy);
+            "ip=%s protect_with=muster init", s->options->listen_ip);
     }
 }
 
@@ -382,7 +390,7 @@ static struct access_gate_config make_config(const struct access_setup *s)
 {
     struct access_gate_config cfg = {
         .host = s->host,
-        .users = {s->now.users, s->now.http_users},
+        .users = {s->now.users, http_users(s)},
         .token_key = s->now.token_key,
         .token_key_len = s->now.token_key != NULL ? strlen(s->now.token_key) : 0,
         .permissions = {.acls = s->now.acls},
@@ -398,17 +406,13 @@ static struct access_gate_config make_config(const struct access_setup *s)
     return cfg;
 }
 
-static int set_gate(struct access_setup *s, struct mu_error *err)
+static int create_gate(struct access_setup *s, struct mu_error *err)
 {
     struct access_gate_config cfg = make_config(s);
     int status = check_realms(s, cfg.must_sign_in, err);
     warn_if_open(s, cfg.must_sign_in);
-    bool has_people =
-        s->now.users != NULL || s->now.http_users != NULL || s->now.token_key != NULL;
+    bool has_people = has_passwords(s) || s->now.token_key != NULL;
     if (status < 0 || (!has_people && s->now.acls == NULL && s->now.rates == NULL)) {
-        const struct http_gate open = {.answered = access_tell_change,
-                                       .arg = (void *)(uintptr_t)s->host};
-        http_server_set_gate(s->http, &open);
         return status;
     }
     status = digest_start(err);
@@ -416,8 +420,6 @@ static int set_gate(struct access_setup *s, struct mu_error *err)
         return status;
     }
     s->gate = access_gate_create(&cfg);
-    struct http_gate functions = access_gate_functions(s->gate);
-    http_server_set_gate(s->http, &functions);
     return access_gate_is_closed(s->gate)
                ? rt_host_offer(s->host, MU_GATE_INTERFACE, &access_gate_calls, s->gate,
                                err)
@@ -432,7 +434,7 @@ static int start_sessions(struct access_setup *s, struct mu_error *err)
     s->sessions = (struct sessions){
         .host = s->host,
         .gate = s->gate,
-        .has_passwords = s->now.users != NULL || s->now.http_users != NULL,
+        .has_passwords = has_passwords(s),
     };
     int status = is_master(s) ? sessions_start(&s->sessions, "master", err) : 0;
     bool has_port = (s->options->roles & MU_ROLE_SCHEDULER) != 0;
@@ -684,7 +686,7 @@ int access_setup_open(struct rt_host *services,
                                .http = http};
     watch_host_file(s);
     int status = read_all(s, err);
-    status = status == 0 ? set_gate(s, err) : status;
+    status = status == 0 ? create_gate(s, err) : status;
     status = status == 0 ? start_sessions(s, err) : status;
     if (status < 0) {
         access_setup_close(s);
@@ -701,6 +703,13 @@ int access_setup_open(struct rt_host *services,
 struct access_gate *access_setup_gate(const struct access_setup *s)
 {
     return s->gate;
+}
+
+struct http_gate access_setup_http_gate(const struct access_setup *s)
+{
+    const struct http_gate open = {.answered = access_tell_change,
+                                   .arg = (void *)(uintptr_t)s->host};
+    return s->gate != NULL ? access_gate_functions(s->gate) : open;
 }
 
 void access_setup_close(struct access_setup *s)

@@ -21,6 +21,7 @@
 #include "host/host.h"
 #include "peers/versions.h"
 #include "process/executor_tokens.h"
+#include "process/own_machine.h"
 #include "process/plugin_life.h"
 #include "process/version.h"
 #include "system/file.h"
@@ -31,7 +32,10 @@
 void agent_role_set_leader(void *arg, const struct mu_member *leader)
 {
     struct roles *r = arg;
-    if (r->drivers.agent == NULL || leader == NULL) {
+    if (leader == NULL ||
+        !own_machine_accepts(r->runtime, "the leading master", leader->hostname,
+                             leader->ip) ||
+        r->drivers.agent == NULL) {
         return;
     }
     /* An old leader would admit this agent, because it does not check versions. */

@@ -22,6 +22,7 @@
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/framework_role.h"
+#include "process/local_gate.h"
 #include "process/plugin_life.h"
 #include "process/roles.h"
 #include "process/version.h"
@@ -593,8 +594,7 @@ void core_calls_init(struct core_calls *calls,
         .host = runtime->host,
         .flags = runtime->options->flags,
         .sign_in = {.gate = runtime->gate,
-                    .is_required_of_frameworks =
-                        access_gate_must_sign_in(runtime->gate, ACCESS_FRAMEWORKS),
+                    .checks_local_users = runtime->options->serves_own_machine,
                     .has_passwords = access_gate_has_passwords,
                     .check_answer = access_gate_check_answer,
                     .is_revoked = access_gate_is_revoked,
@@ -605,6 +605,7 @@ void core_calls_init(struct core_calls *calls,
         .watch_kept = http_crowd_watch,
         .keeps_another = http_crowd_keeps_another,
         .path_key = http_exchange_path_key,
+        .task_user = local_gate_task_user,
         .subrequest = core_subrequest,
         .listen = core_listen,
         .plugin_of = rt_host_plugin,

@@ -120,16 +120,23 @@ static bool is_same(const char *claim, const char *id)
     return claim != NULL && strcmp(claim, id) == 0;
 }
 
+/* NULL: the header has no token. */
+static const char *bearer_token(const char *authorization)
+{
+    static const char scheme[] = "Bearer ";
+    bool has_token = authorization != NULL &&
+                     strncasecmp(authorization, scheme, sizeof(scheme) - 1) == 0;
+    return has_token ? authorization + sizeof(scheme) - 1 : NULL;
+}
+
 static int check(void *arg,
                  const char *authorization,
                  const struct agent_executor_view *e,
                  struct mu_error *err)
 {
-    static const char scheme[] = "Bearer ";
     const struct token_maker *m = arg;
-    bool has_token = authorization != NULL &&
-                     strncasecmp(authorization, scheme, sizeof(scheme) - 1) == 0;
-    if (!has_token && !m->is_required) {
+    const char *text = bearer_token(authorization);
+    if (text == NULL && !m->is_required) {
         return 0;
     }
     if (!can_sign(m)) {
@@ -139,7 +146,7 @@ static int check(void *arg,
     }
     struct token t;
     bool is_forged;
-    if (!has_token || token_read(authorization + sizeof(scheme) - 1, &t, err) < 0) {
+    if (text == NULL || token_read(text, &t, err) < 0) {
         (void)mu_fail(err, MU_E_INVALID,
                       "Send the header 'Authorization: Bearer TOKEN', where TOKEN is the "
                       "value of MESOS_EXECUTOR_AUTHENTICATION_TOKEN");
@@ -157,6 +164,21 @@ static int check(void *arg,
     }
     token_release(&t);
     return status;
+}
+
+bool executor_tokens_identify(struct token_maker *m,
+                              const char *authorization,
+                              struct mu_buf *out_principal)
+{
+    struct token t;
+    if (m == NULL || bearer_token(authorization) == NULL ||
+        check(m, authorization, NULL, NULL) != 0 ||
+        token_read(bearer_token(authorization), &t, NULL) < 0) {
+        return false;
+    }
+    (void)mu_buf_printf(out_principal, MU_PRINCIPAL_EXECUTOR "%s", t.claims.container_id);
+    token_release(&t);
+    return true;
 }
 
 _Static_assert((int)EXECUTOR_KEY_LEN == (int)HTTP_PATH_KEY_LEN,

@@ -21,6 +21,11 @@ MU_NODISCARD int executor_tokens_open(const struct mu_host *host,
                                       struct token_maker **out,
                                       struct mu_error *err);
 struct executor_tokens executor_tokens_functions(struct token_maker *m);
+/* Return whether this value of the header Authorization has an executor's token, and if
+ * so append its principal. m and authorization may be NULL. */
+bool executor_tokens_identify(struct token_maker *m,
+                              const char *authorization,
+                              struct mu_buf *out_principal);
 void executor_tokens_close(struct token_maker *m); /* NULL is accepted */
 
 #endif

@@ -14,6 +14,7 @@
 #include "master/driver/master_driver.h"
 #include "process/agent_role.h"
 #include "process/backup_setup.h"
+#include "process/own_machine.h"
 #include "process/plugin_life.h"
 #include "process/version.h"
 #include "remote/remote_master.h"
@@ -101,6 +102,13 @@ static bool has_master_on(void *arg, const char *hostname)
     return roster_has_host(r->drivers.roster, hostname);
 }
 
+static bool can_serve(void *arg, const struct mu_agent_info *agent)
+{
+    const struct roles *r = arg;
+    return own_machine_accepts(r->runtime, "an agent of its cluster", agent->hostname,
+                               agent->ip);
+}
+
 void master_role_create(struct roles *r)
 {
     struct runtime *rt = r->runtime;
@@ -135,6 +143,7 @@ void master_role_create(struct roles *r)
         .self = &r->self,
         .core = &r->calls.table,
         .leader = agent_role_set_leader,
+        .can_serve = can_serve,
         .failed = roles_fail,
         .arg = r,
     };

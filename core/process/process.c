@@ -21,9 +21,11 @@
 
 #include <muster/host.h>
 
+#include "access/gate.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "flags/flags.h"
+#include "flags/passwords.h"
 #include "host/host.h"
 #include "http/http_server.h"
 #include "join/one_port.h"
@@ -33,6 +35,7 @@
 #include "process/certificates.h"
 #include "process/framework_role.h"
 #include "process/host_names.h"
+#include "process/local_gate.h"
 #include "process/startup.h"
 #include "process/version.h"
 #include "system/clock.h"
@@ -78,6 +81,7 @@ struct process {
     struct clock_watch *clock_watch;
     struct turn_watch *turn_watch;
     struct access_setup *access;
+    struct local_gate *local_gate;
     struct certificates *certificates;
     struct mu_timer *port_poll; /* runs while the Marathon port is taken */
     enum step step;
@@ -275,6 +279,7 @@ static void destroy_plugins(struct process *p)
     http_server_destroy(p->rt.http);
     rt_host_set_http_server(p->rt.services, NULL);
     p->rt.http = NULL;
+    local_gate_close(p->local_gate);
     access_setup_close(p->access);
     certificates_close(p->certificates);
     p->certificates = NULL;
@@ -613,6 +618,23 @@ static int listen_all(struct process *p, struct mu_error *err)
     return status;
 }
 
+static void set_http_gate(struct process *p)
+{
+    const struct options *o = p->rt.options;
+    const struct http_gate gate = access_setup_http_gate(p->access);
+    if (o->serves_own_machine) {
+        p->local_gate = local_gate_open(&p->rt, &gate);
+        rt_host_check_servers(p->rt.services);
+    } else {
+        http_server_set_gate(p->rt.http, &gate);
+    }
+    /* Mesos' web UI reads agents through JSONP. */
+    if (passwords_are_optional(o->flags) &&
+        !access_gate_must_sign_in(p->rt.gate, ACCESS_READ)) {
+        http_server_allow_embedding(p->rt.http);
+    }
+}
+
 static int start(struct process *p, const struct startup *s, struct mu_error *err)
 {
     int status =
@@ -621,6 +643,7 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
         return status;
     }
     p->rt.gate = access_setup_gate(p->access);
+    set_http_gate(p);
     status = certificates_open(p->rt.services, &s->options, &p->certificates, err);
     if (status < 0) {
         return status;

@@ -17,10 +17,13 @@
 #include "flags/defaults.h"
 #include "flags/doubts.h"
 #include "flags/flags.h"
+#include "flags/passwords.h"
 #include "join/secrets_key.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
+#include "process/own_machine.h"
 #include "process/startup_help.h"
+#include "system/default_dir.h"
 #include "system/file.h"
 
 #define TEXT_MAX (4u * 1024 * 1024)
@@ -378,7 +381,8 @@ static int check_plugins(struct startup *s)
     struct mu_setup setup = {
         .struct_size = sizeof(setup),
         .is_master = (s->options.roles & MU_ROLE_MASTER) != 0,
-        .has_work_dir = mu_flags_string(s->core, "work_dir") != NULL,
+        .has_work_dir =
+            mu_flags_string(s->core, "work_dir") != NULL || s->options.has_default_state,
         .has_shared_election = s->options.plugins.election != NULL,
     };
     for (size_t i = 0; i < s->choice_count; i++) {
@@ -449,6 +453,19 @@ static void choose_secrets_key(struct startup *s)
     }
 }
 
+static int claim_default_dir(struct startup *s)
+{
+    struct mu_error err;
+    int fd = default_dir_claim(s->options.work_dir, &err);
+    if (fd < 0) {
+        (void)mu_buf_printf(&s->errors, "%s\n", err.text);
+        return fd;
+    }
+    /* The descriptor stays open until the process exits. Plugins store the master's files
+     * only if the flag has a value. */
+    return flags_assign(s->flags, "work_dir", s->options.work_dir, NULL);
+}
+
 static enum startup_outcome
 prepare_run(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
@@ -475,12 +492,17 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     if (is_url_valid && check_plugins(s) < 0) {
         resolved = MU_E_INVALID;
     }
+    resolved = resolved < 0 ? resolved
+                            : own_machine_check_flags(s->flags, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     loaded = loaded < 0 ? loaded : find_dialect(s);
     if (loaded < 0 || parsed < 0 || resolved < 0) {
         return STARTUP_REFUSED;
     }
-    host_names_choose(s->flags, &s->options, &s->warnings);
+    passwords_set_checks(s->flags, s->command, s->core);
+    if (s->options.has_default_state && claim_default_dir(s) < 0) {
+        return STARTUP_REFUSED;
+    }
     choose_secrets_key(s);
     return STARTUP_RUN;
 }

@@ -170,6 +170,7 @@ void mu_msg_release(struct mu_msg *m)
     offer_constraints_unref(m->constraints);
     free(m->data);
     free(m->operation_id);
+    free(m->task_user);
     for (size_t i = 0; i < m->operation_count; i++) {
         mu_operation_release(&m->operations[i]);
     }
@@ -215,6 +216,7 @@ void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src)
         .exit_status = src->exit_status,
         .context = src->context,
         .operation_id = mu_xstrdup(src->operation_id),
+        .task_user = mu_xstrdup(src->task_user),
     };
     mu_msg_set_data(dst, src->data, src->data_len);
     mu_strings_copy(&dst->roles, &src->roles);

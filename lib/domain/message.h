@@ -410,6 +410,10 @@ struct mu_msg {
      * not contain them. If the framework has sent invalid constraints, `text` holds the
      * reason. */
     struct offer_constraints *constraints;
+    /* SUBSCRIBE: the scheduler got in only because a task runs as its user, which has
+     * this name. NULL: the scheduler is trusted. The JSON form does not contain it
+     * either. */
+    char *task_user;
     struct mu_executor_id executor_id;
     int32_t exit_status; /* as wait() returns it */
     char *data;          /* any bytes */

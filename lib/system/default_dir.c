@@ -1,7 +1,10 @@
 /* See default_dir.h. */
 #include "system/default_dir.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -74,4 +77,35 @@ char *default_dir_prepare(const struct default_dir_env *env, struct mu_error *er
         return NULL;
     }
     return mu_steal(&temporary);
+}
+
+char *default_dir_of_master(const struct default_dir_env *env,
+                            unsigned port,
+                            struct mu_error *err)
+{
+    mu_auto_free char *parent = env->uid == 0 ? mu_xasprintf("%s/muster", env->system)
+                                              : default_dir_prepare(env, err);
+    return parent != NULL ? mu_xasprintf("%s/master-%u", parent, port) : NULL;
+}
+
+int default_dir_claim(const char *dir, struct mu_error *err)
+{
+    int status = file_prepare_dir(dir, err);
+    if (status < 0) {
+        return mu_wrap(err, status,
+                       "give --work_dir, because the default cannot be used");
+    }
+    /* Other users could lock the directory itself, because they can open it. */
+    mu_auto_free char *path = mu_xasprintf("%s/master.lock", dir);
+    int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0) {
+        return fd;
+    }
+    status = -errno;
+    if (fd >= 0) {
+        (void)close(fd); /* nothing was written */
+    }
+    return mu_fail(err, status, "the default work_dir '%s': %s; give --work_dir", dir,
+                   status == -EWOULDBLOCK ? "another master uses it"
+                                          : mu_strerror(status));
 }

@@ -1,4 +1,4 @@
-/* Chooses the directory for an agent's files when --work_dir is not given. Call these
+/* Chooses the directory for a daemon's files when --work_dir is not given. Call these
  * functions only during start-up, before other threads exist. */
 #ifndef MU_SYSTEM_DEFAULT_DIR_H
 #define MU_SYSTEM_DEFAULT_DIR_H
@@ -24,5 +24,13 @@ struct default_dir_env default_dir_env(void);
  * used only if an agent already has its journal there, or if no other place can be
  * written to. */
 char *default_dir_prepare(const struct default_dir_env *env, struct mu_error *err);
+/* Choose the directory of a master, for default_dir_claim(). Each port has its own
+ * directory, so two masters of one machine share nothing. */
+char *default_dir_of_master(const struct default_dir_env *env,
+                            unsigned port,
+                            struct mu_error *err);
+/* Create a default directory, and keep other masters out of it. Returns the descriptor
+ * that holds the lock, or a negative error. */
+MU_NODISCARD int default_dir_claim(const char *dir, struct mu_error *err);
 
 #endif

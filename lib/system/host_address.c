@@ -146,3 +146,15 @@ bool host_address_is_local(const char *ip)
     os_addresses_free(all);
     return is_found;
 }
+
+bool host_address_is_loopback(const char *ip)
+{
+    struct in_addr v4;
+    return (inet_pton(AF_INET, ip, &v4) == 1 && strncmp(ip, "127.", 4) == 0) ||
+           strcmp(ip, "::1") == 0;
+}
+
+bool host_address_is_any(const char *ip)
+{
+    return strcmp(ip, "0.0.0.0") == 0 || strcmp(ip, "::") == 0;
+}

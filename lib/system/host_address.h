@@ -24,5 +24,8 @@ const char *host_address_pick(const char *routes,
 char *host_address_find(void);
 /* Does an interface have this address, even one that has no carrier yet? */
 bool host_address_is_local(const char *ip);
+bool host_address_is_loopback(const char *ip);
+/* Does a listener at this address serve all addresses of the host? */
+bool host_address_is_any(const char *ip);
 
 #endif

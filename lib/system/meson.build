@@ -11,9 +11,11 @@ system_sources = files(
     'helper_path.c',
     'host_address.c',
     'huge_pages.c',
+    'local_user.c',
     'log_sinks.c',
     'metric_table.c',
     'programs.c',
+    'socket_owner.c',
     'tcp_peer.c',
     'turns.c',
 )

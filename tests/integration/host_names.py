@@ -18,10 +18,6 @@ def may_change(c, name):
     return c.ask("PUT", "/v2/apps/a?force=true", {"cmd": "true", "instances": 0}, headers={"Host": name, "Origin": f"http://{name}"})[0] in (200, 201)
 
 
-def has_advice(c):
-    return FLAG in str(c.get("/muster/status").get("advice"))
-
-
 def restart(c, *flags):
     process = c.processes[0]
     check(process.stop() == 0, "the process stops")
@@ -31,7 +27,7 @@ def restart(c, *flags):
     c.wait_ready()
 
 
-def a_new_local_cluster_answers_only_under_safe_names():
+def a_local_cluster_answers_only_under_safe_names():
     with Cluster(PLAIN, docker="") as c:
         for name in "localhost:80", "LOCALHOST.", "[::1]:80", "10.0.0.1", "box", "a.localhost", "leader.mesos", "":
             expect(c, name, 200)
@@ -40,7 +36,6 @@ def a_new_local_cluster_answers_only_under_safe_names():
         restart(c, "--access_control_allow_origin=https://ui.example.org")
         expect(c, STRANGE, 403)
         expect(c, "ui.example.org", 200)
-        check(not has_advice(c), "a guarded cluster gets no advice")
 
         restart(c, f"{FLAG}=a.example.net,{STRANGE}")
         expect(c, f"{STRANGE.upper()}:80", 200)
@@ -50,23 +45,20 @@ def a_new_local_cluster_answers_only_under_safe_names():
         expect(c, STRANGE, 200)
         check(not may_change(c, STRANGE), "the star allows no changes")
 
-        (c.dir / "work/safe_host_names").unlink()  # earlier versions write no such file
-        for _ in range(2):
-            restart(c)
-            expect(c, STRANGE, 200)
-            check(has_advice(c), "an earlier version's cluster gets advice")
+        restart(c, "--open_cluster")
+        expect(c, STRANGE, 403)
 
 
-def other_open_clusters_answer_and_get_advice():
-    with Cluster(two_processes=True, docker="", agent_flags=[f"{FLAG}=*"]) as c:
-        expect(c, STRANGE, 200)
-        said = subprocess.run([MUSTER, "status", f"--url=http://127.0.0.1:{c.api}"], capture_output=True, text=True, timeout=60)
-        check(said.returncode == 0 and FLAG in said.stdout and FLAG not in str(c.get("/muster/status")["problems"]), "the advice is no problem", said)
-        restart(c, f"{FLAG}=localhost")
-        check(c.ask("GET", "/v2/apps", headers={"Host": STRANGE})[0] == 403 and not has_advice(c), "following the advice ends it")
+def masters_and_agents_do_so_unless_they_are_open():
+    with Cluster(two_processes=True, docker="") as c:
+        expect(c, STRANGE, 403)
+        restart(c, "--open_cluster")
+        check(c.ask("GET", "/v2/apps", headers={"Host": STRANGE})[0] == 200, "an open cluster answers under any name")
+        restart(c, "--open_cluster", f"{FLAG}=localhost")
+        check(c.ask("GET", "/v2/apps", headers={"Host": STRANGE})[0] == 403, "the flag limits an open cluster too")
         said = subprocess.run([MUSTER, *c.processes[0].args, f"{FLAG}=*.example.org"], capture_output=True, text=True, timeout=60)
         check(said.returncode != 0 and "is no host name" in said.stderr, "a pattern is refused", said)
 
 
 if __name__ == "__main__":
-    main(a_new_local_cluster_answers_only_under_safe_names, other_open_clusters_answer_and_get_advice)
+    main(a_local_cluster_answers_only_under_safe_names, masters_and_agents_do_so_unless_they_are_open)

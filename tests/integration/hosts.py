@@ -69,4 +69,5 @@ def make(count):
         run("ip", "link", "add", "mubr0", "type", "bridge")
         run("ip", "addr", "add", f"{BASE}/24", "dev", "mubr0")
         run("ip", "link", "set", "mubr0", "up")
+    os.environ["MUSTER_OPEN_CLUSTER"] = "true"  # without passwords, daemons would refuse the other hosts
     return [Host(n) for n in range(2, count + 2)]

@@ -235,6 +235,7 @@ scripts = [
     ['staged_files', 600, 'root docker'],
     ['stock_confinement', 3600, 'root package long kernel', {'script': '../kernel/stock_confinement'}],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
+    ['strangers', 300, 'root'],
     ['story', 600, 'root docker docker_28'],
     ['postgres_archive', 3000, 'root docker long', {'script': '../package/postgres_archive', 'downloads': true}],
     ['postgres_faults', 3000, 'root docker long', {'script': '../package/postgres_faults', 'downloads': true}],

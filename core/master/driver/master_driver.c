@@ -67,6 +67,7 @@ struct master_driver {
     struct master *machine;
     struct master_effects effects; /* empty between two steps */
     struct registry_store *store;
+    bool lacks_agent;       /* see can_serve() of the config */
     struct mu_error outage; /* of the latest recovery; code 0: none */
     uint64_t outage_ms;
     struct mu_map sizes; /* the size of each entry in the store, as a pointer */
@@ -593,6 +594,10 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
                      "key=%s error=%s", key, err.text);
         return;
     }
+    bool may_return = rec.kind == MASTER_RECORD_AGENT && rec.state != MASTER_AGENT_GONE;
+    if (may_return && r->cfg.can_serve != NULL && !r->lacks_agent) {
+        r->lacks_agent = !r->cfg.can_serve(r->cfg.arg, &rec.agent);
+    }
     struct master_event ev = {.type = MASTER_EV_ENTRY, .record = &rec};
     step(r, &ev);
     master_record_release(&rec);
@@ -601,6 +606,9 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
 static void on_recovered(void *arg, int status, const char *text)
 {
     struct master_driver *r = arg;
+    if (r->lacks_agent) {
+        return;
+    }
     struct master_event ev = {.type = MASTER_EV_RECOVERED,
                               .status = status,
                               .text = text,

@@ -25,6 +25,9 @@ struct master_driver_config {
     const struct mu_member *self;                              /* borrowed */
     const struct mu_locked_core *core;                         /* for the transports */
     void (*leader)(void *arg, const struct mu_member *leader); /* NULL: none */
+    /* Whether this master can serve an agent of the registry. If not, it never leads, and
+     * the callback stops the process. May be NULL. */
+    bool (*can_serve)(void *arg, const struct mu_agent_info *agent);
     /* This process cannot work as a master. */
     void (*failed)(void *arg, const char *text);
     void *arg;

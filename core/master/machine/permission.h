@@ -1,5 +1,9 @@
 /* Checks whether a framework or an operator is authorized for an action. The rules are in
- * core/access, and the driver connects them through struct master_config. */
+ * core/access, and the driver connects them through struct master_config.
+ *
+ * In a cluster without passwords, a scheduler may run as a task of an untrusted user. Its
+ * framework is limited, so that this user gains nothing: it starts only plain commands as
+ * that user, with unreserved resources. */
 #ifndef MU_MASTER_MACHINE_PERMISSION_H
 #define MU_MASTER_MACHINE_PERMISSION_H
 
@@ -23,5 +27,14 @@ bool master_may_as(const struct master *m,
                    const char *principal,
                    enum mu_action action,
                    const char *object);
+
+/* Check the SUBSCRIBE of a limited framework. f has the id of its info, or is NULL. */
+MU_NODISCARD int master_limited_check_subscribe(const struct master_framework *f,
+                                                const struct mu_msg *msg,
+                                                struct mu_error *err);
+/* Check a task of a limited framework. */
+MU_NODISCARD int master_limited_check_task(const struct master_framework *f,
+                                           const struct mu_task_info *task,
+                                           struct mu_error *err);
 
 #endif

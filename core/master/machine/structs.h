@@ -176,9 +176,10 @@ struct master_principal {
 struct master_framework {
     struct master_peer peer;
     struct mu_framework_info info;
-    uint32_t state; /* enum master_framework_state */
-    bool is_new;    /* its id was assigned during this leadership */
-    bool is_own;    /* it is a framework plugin of this process */
+    uint32_t state;  /* enum master_framework_state */
+    bool is_new;     /* its id was assigned during this leadership */
+    bool is_own;     /* it is a framework plugin of this process */
+    bool is_limited; /* to the rights of info.user: see permission.h */
     /* See frameworks/former.h. heir is NULL unless this is a former framework. */
     struct master_framework *heir;
     bool has_formers;

@@ -8,12 +8,7 @@
 #include "base/alloc.h"
 #include "executors/v0_agent.h"
 #include "scheduler/server.h"
-
-struct instance {
-    const struct mu_host *host;
-    const struct mu_locked_core *core;
-    struct v0_agent *agent; /* NULL: this process runs no agent */
-};
+#include "wire/instance.h"
 
 static int mv0_create(const struct mu_host *host,
                       const struct mu_flags *values,
@@ -22,7 +17,7 @@ static int mv0_create(const struct mu_host *host,
 {
     (void)values;
     (void)err;
-    struct instance *i = MU_NEW(struct instance);
+    struct v0_instance *i = MU_NEW(struct v0_instance);
     i->host = host;
     *out = i;
     return 0;
@@ -30,7 +25,7 @@ static int mv0_create(const struct mu_host *host,
 
 static void mv0_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
-    struct instance *i = instance;
+    struct v0_instance *i = instance;
     (void)roles;
     i->core = mu_locked_core_of(core);
 }
@@ -39,7 +34,7 @@ static void mv0_attach(void *instance, uint32_t roles, const struct mu_core *cor
  * scheduler or executor connects. */
 static int mv0_start(void *instance, struct mu_error *err)
 {
-    const struct instance *i = instance;
+    const struct v0_instance *i = instance;
     (void)err;
     i->host->counter_add(i->host, "v0/messages_received", 0);
     i->host->counter_add(i->host, "v0/messages_dropped", 0);
@@ -49,21 +44,21 @@ static int mv0_start(void *instance, struct mu_error *err)
 
 static void mv0_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
-    const struct instance *i = instance;
+    const struct v0_instance *i = instance;
     (void)i->host->timer_start(i->host, 0, stopped_cb, arg); /* never cancelled */
 }
 
 static void mv0_destroy(void *instance)
 {
-    struct instance *i = instance;
+    struct v0_instance *i = instance;
     v0_agent_destroy(i->agent);
     free(i);
 }
 
 static const struct mu_executor_transport *mv0_executors(void *instance)
 {
-    struct instance *i = instance;
-    i->agent = v0_agent_create(i->core);
+    struct v0_instance *i = instance;
+    i->agent = v0_agent_create(i->core, i->host);
     return v0_agent_transport(i->agent);
 }
 

@@ -82,8 +82,8 @@ static void local_runs_without_any_flag(void **state)
     assert_int_equal(x.status, 0);
     assert_int_equal(x.o.roles, MU_ROLE_MASTER | MU_ROLE_SCHEDULER | MU_ROLE_AGENT);
     assert_string_equal(x.o.plugins.election, "in_memory");
-    assert_string_equal(x.o.plugins.registry, "in_memory");
-    assert_string_equal(x.o.plugins.app_registry, "in_memory");
+    assert_string_equal(x.o.plugins.registry, "replicated_log");
+    assert_string_equal(x.o.plugins.app_registry, "replicated_log");
     assert_int_equal(x.o.plugins.containerizer_count, 2);
     assert_string_equal(x.o.plugins.containerizers[0], "docker");
     assert_string_equal(x.o.plugins.apis[0],
@@ -506,7 +506,7 @@ static void missing_plugins_and_bad_values_are_reported_together(void **state)
     static const char *const wanted[] = {
         "no plugin 'containerizer_nope.so'",
         "no plugin 'election_in_memory.so'",
-        "no plugin 'registry_in_memory.so'",
+        "no plugin 'registry_replicated_log.so'",
         "no plugin 'api_mesos.so'",
         "no plugin 'api_mesos_v1.so'",
         "--port: ",

@@ -18,7 +18,7 @@ struct mu_sign_in {
     /* NULL: the process has no credentials, rules or rate limits. Then only
      * has_passwords() may be called. */
     struct access_gate *gate;
-    bool is_required_of_frameworks; /* if they use HTTP */
+    bool checks_local_users; /* instead of passwords */
     bool (*has_passwords)(const struct access_gate *g);
     /* Sign in with CRAM-MD5. answer is the name, a blank, and the proof for this
      * challenge. *out_principal lives as long as the gate. Errors: MU_E_INVALID (wrong
@@ -67,6 +67,9 @@ struct mu_locked_core {
     bool (*keeps_another)(struct mu_http_exchange *x, uint64_t keeper);
     /* The secret key that the server has removed from the request's path, or "". */
     const char *(*path_key)(struct mu_http_exchange *x);
+    /* The value for `task_user` of a SUBSCRIBE that came with x, or NULL. The caller
+     * frees it. */
+    char *(*task_user)(struct mu_http_exchange *x);
 
     /* Serve a request with "Connection: close" inside this process, on the listener
      * "master", with the permissions of `principal`. `sink` gets the response, and later

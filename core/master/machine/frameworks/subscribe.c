@@ -181,6 +181,7 @@ static void connect_link(struct master *m,
     mu_msg_release(&last);
     f->to_answer = 0; /* the reconciliation was asked for on the old link */
     f->is_own = m->is_own_event;
+    f->is_limited = msg->task_user != NULL;
     master_framework_move(m, f, FRAMEWORK_CONNECTED);
     master_timer_stop(m, &f->failover);
     allocator_activate_framework(&m->leadership->allocator, &f->alloc, true);
@@ -261,6 +262,7 @@ void master_on_subscribe(struct master *m, uint64_t link, const struct mu_msg *m
     struct mu_error err;
     if (check_info(msg, &err) < 0 ||
         check_permission(m, m->is_own_event, info, &err) < 0 ||
+        (msg->task_user != NULL && master_limited_check_subscribe(f, msg, &err) < 0) ||
         check_return(m, f, info, &err) < 0) {
         master_log(m, MU_WARN, "framework refused: framework=%s name=%s cause=%s",
                    info->id.s, info->name != NULL ? info->name : "", err.text);

@@ -58,6 +58,9 @@ int master_user_check(const struct master *m,
                       const struct mu_task_info *info,
                       struct mu_error *err)
 {
+    if (f->is_limited && master_limited_check_task(f, info, err) < 0) {
+        return MU_E_INVALID;
+    }
     /* The task's user has priority over the executor's user. The agent applies the same
      * rule. */
     const struct mu_executor_info *executor = info->executor;

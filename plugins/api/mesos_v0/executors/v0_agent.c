@@ -372,11 +372,12 @@ const struct mu_executor_transport *v0_agent_transport(struct v0_agent *v)
     return &v->transport;
 }
 
-struct v0_agent *v0_agent_create(const struct mu_locked_core *process)
+struct v0_agent *v0_agent_create(const struct mu_locked_core *process,
+                                 const struct mu_host *host)
 {
     struct v0_agent *v = MU_NEW(struct v0_agent);
     v->process = process;
-    v->host = process->host;
+    v->host = host;
     return v;
 }
 

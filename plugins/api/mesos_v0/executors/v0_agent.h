@@ -17,7 +17,8 @@
 
 struct v0_agent;
 
-struct v0_agent *v0_agent_create(const struct mu_locked_core *process);
+struct v0_agent *v0_agent_create(const struct mu_locked_core *process,
+                                 const struct mu_host *host);
 const struct mu_executor_transport *v0_agent_transport(struct v0_agent *v);
 /* Call this after the HTTP server has stopped. NULL is accepted. */
 void v0_agent_destroy(struct v0_agent *v);

@@ -383,11 +383,14 @@ static void dial(struct driver *d)
 
 /* ---- calls ---- */
 
-/* Agents cannot check whether a driver has signed in. So they get the driver's address
- * only if frameworks do not have to sign in. */
+/* Agents cannot check whether a driver has signed in. They cannot find its user either,
+ * because it closes its connection after each message. So they get the driver's address
+ * only if neither is checked. */
 static void add_address(const struct driver *d, struct mu_framework_info *info)
 {
-    mu_text_set(&info->driver, d->links->cfg.must_sign_in ? NULL : d->address.text);
+    const struct v0_links_config *cfg = &d->links->cfg;
+    bool is_checked = cfg->must_sign_in || cfg->master->core->sign_in.checks_local_users;
+    mu_text_set(&info->driver, is_checked ? NULL : d->address.text);
 }
 
 static void store_subscribe(struct driver *d, struct v0_call *call)
@@ -675,7 +678,8 @@ static void list_entries(void *arg, v0_entry_cb cb, void *cb_arg)
     }
     mu_map_foreach (e, &l->by_address) {
         const struct driver *d = e->value;
-        if (is_in_book(d)) {
+        /* An entry does not record that its framework is limited. */
+        if (is_in_book(d) && d->subscribe.msg.task_user == NULL) {
             cb(cb_arg, &(struct v0_entry){&d->address, &d->master, framework_of(d)});
         }
     }

@@ -10,6 +10,7 @@
 #include "scheduler/dial_rules.h"
 #include "scheduler/links.h"
 #include "scheduler/sign_in.h"
+#include "wire/instance.h"
 #include "wire/outbox.h"
 
 enum {
@@ -112,6 +113,10 @@ static int take(struct v0_server *s,
         h->log(h, MU_WARN, "member of a scheduler's call does not take effect",
                "from=%s why=%s", m->peer, why);
     }
+    /* A link subscribes again with the latest of these two calls. */
+    if (call.msg.type == MU_MSG_SUBSCRIBE || call.msg.type == MU_MSG_UPDATE_FRAMEWORK) {
+        call.msg.task_user = s->master->core->task_user(m->exchange);
+    }
     if (call.msg.type == MU_MSG_SUBSCRIBE) {
         status = subscribe(s, m, principal, &call, status, err);
     } else if (status == 0) {
@@ -164,18 +169,16 @@ static bool on_message(void *arg, const struct v0_message *m)
 
 static void *create(void *instance, const struct mu_master *master)
 {
-    (void)instance;
+    const struct v0_instance *plugin = instance;
     const struct mu_locked_core *core = master->core;
     const struct mu_host *host = core->host;
     const struct mu_member *self = master->self;
     const struct mu_flags *f = core->flags;
     struct v0_server *s = MU_NEW(struct v0_server);
-    *s = (struct v0_server){
-        .master = master, .access = &core->sign_in, .outbox = v0_outbox_create(host)};
-    /* If the v1 API requires frameworks to sign in, the v0 protocol does too. Otherwise a
-     * framework could use v0 to avoid the sign-in. */
-    s->must_sign_in = mu_flags_bool(f, "authenticate_frameworks") ||
-                      s->access->is_required_of_frameworks;
+    *s = (struct v0_server){.master = master,
+                            .access = &core->sign_in,
+                            .outbox = v0_outbox_create(plugin->host)};
+    s->must_sign_in = mu_flags_bool(f, "authenticate_frameworks");
     s->rules.wants_own_ip = mu_flags_is_set(f, "require_peer_address_ip_match")
                                 ? mu_flags_bool(f, "require_peer_address_ip_match")
                                 : s->must_sign_in;

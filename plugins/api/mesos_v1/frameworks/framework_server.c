@@ -211,6 +211,7 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         scheduler_call_read(r.call, request->principal, &msg);
         log_warnings(s, l, r.call, request->peer);
         if (is_first) {
+            msg.task_user = s->master->core->task_user(x);
             subscribe(s, x, &r, &msg);
         } else {
             pass_on(s, x, l, &msg);
