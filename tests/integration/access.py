@@ -160,7 +160,7 @@ def only_a_principal_over_its_rate_limit_is_refused():
 
 def an_agent_without_credentials_cannot_register():
     with files(users=USERS) as f:
-        c = Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents"])
+        c = Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents", "--open_cluster"])
         master = c.processes[0].log
         refusal = "method=POST path=/api/v1/agent-link"
         c.wait_ready = lambda: wait(lambda: re.search(f"audit.*{refusal}.*status=401", master.read_text(errors="replace")), "the master refuses the agent")
@@ -170,12 +170,12 @@ def an_agent_without_credentials_cannot_register():
 
 
 def a_process_without_authentication_logs_how_to_turn_it_on():
-    for role, flag in ("master", "--credentials"), ("agent", "--http_credentials"):
+    for role in "master", "agent":
         with tempfile.TemporaryDirectory() as d:
             # The last flag ends the process before it opens a port to everybody.
-            done = subprocess.run([cluster.MUSTER, role, "--ip=0.0.0.0", f"--work_dir={d}", "--ssl_enabled"], capture_output=True, text=True, timeout=60)
+            done = subprocess.run([cluster.MUSTER, role, "--open_cluster", f"--work_dir={d}", "--ssl_enabled"], capture_output=True, text=True, timeout=60)
         lines = [line for line in done.stderr.splitlines() if "everybody who reaches the ports" in line]
-        check(len(lines) == 1 and "muster init" in lines[0] and f"{flag}=FILE" in lines[0], f"the {role} warns once that its ports need no password", done.stderr)
+        check(len(lines) == 1 and "muster init" in lines[0], f"the {role} warns once that its ports need no password", done.stderr)
         check("listening" not in done.stderr, "the process ended before it opened a port", done.stderr)
 
 
@@ -194,7 +194,7 @@ def mistakes_in_files_stop_the_start_and_show_no_secret():
             "--ssl_require_client_cert": "--ssl_require_client_cert needs --ssl_cert_file",
         }
         for flag, text in cases.items():
-            done = subprocess.run([cluster.MUSTER, "master", "--ip=127.0.0.1", "--port=0", "--marathon_port=0", flag], capture_output=True, text=True, timeout=60)
+            done = subprocess.run([cluster.MUSTER, "master", "--registry=in_memory", "--port=0", "--marathon_port=0", flag], capture_output=True, text=True, timeout=60)
             check(done.returncode == 1 and text in done.stderr and "hidden" not in done.stderr, f"{flag} is refused", done.returncode, done.stderr)
 
 

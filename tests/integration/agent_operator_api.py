@@ -289,7 +289,7 @@ def an_executor_runs_programs_in_its_own_container():
     with tempfile.NamedTemporaryFile("w", suffix=".json") as people:
         people.write('{"credentials": [{"principal": "ann", "secret": "a long secret"}]}')
         people.flush()
-        with executors.Agent("--authenticate_http_readwrite", f"--http_credentials={people.name}") as a:
+        with executors.Agent("--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--http_credentials={people.name}") as a:
             a.run("one")
             a.run("two", executor_id="y")
             a.master.wait_states("one", "STARTING", "RUNNING")

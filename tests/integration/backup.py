@@ -306,7 +306,7 @@ def a_large_restore_outlives_two_leaders():
 def only_administrators_save_and_restore():
     rules = {"view_apps": [{**access.only("reader"), "apps": {"values": ["/team/%"]}}, {**access.only("reader"), "apps": {"type": "NONE"}}]}
     with access.files(credentials=access.USERS, acls=json.dumps(rules)) as f, HaCluster(masters=1, agents=0, docker="", flags=[
-            f"--credentials={f['credentials']}", f"--acls={f['acls']}", "--authenticate_http_readwrite"]) as c:
+            f"--credentials={f['credentials']}", f"--acls={f['acls']}", "--authenticate_http_readwrite", "--no-authenticate_http_readonly"]) as c:
         for headers, statuses in (({}, (401, 401)), (access.basic("reader", "r-secret"), (403, 403)), (access.basic("ops", "o-secret"), (200, 400))):
             got = tuple(request(c.masters[0].api, method, "/muster/backup", body, headers)[0] for method, body in (("GET", None), ("POST", "x")))
             check(got == statuses, "a backup is for administrators, also with rules that do not name change_cluster", headers, got)

@@ -55,7 +55,6 @@ class Host(Cluster):
         prepare_host()
         super().__init__(agent_flags=["--services", "--gateway", "--gateway_ip=0.0.0.0", *agent_flags], resources=resources, **options)
         self.processes[-1].args.remove("--ip=127.0.0.1")
-        self.processes[-1].args.append("--ip=0.0.0.0")
 
 
 class NativeHost(Host):

@@ -259,7 +259,7 @@ def an_executor_call_needs_the_token_of_that_executor():
     with tempfile.NamedTemporaryFile("w", suffix=".json") as people:
         people.write('{"credentials": [{"principal": "ann", "secret": "a long secret"}]}')
         people.flush()
-        with Agent("--authenticate_http_readwrite", f"--http_credentials={people.name}") as a:
+        with Agent("--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--http_credentials={people.name}") as a:
             a.run("one")
             a.run("two", executor_id="y")
             a.master.wait_states("one", "STARTING", "RUNNING")

@@ -312,7 +312,7 @@ def sign_in():
     with tempfile.NamedTemporaryFile("w") as file:
         json.dump(users, file)
         file.flush()
-        flags = [f"--credentials={file.name}", "--authenticate_http_readwrite", f"--acls={json.dumps(rules)}"]
+        flags = [f"--credentials={file.name}", "--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--acls={json.dumps(rules)}"]
         with Cluster(flags, docker=False) as c:
             address = f"127.0.0.1:{c.port}"
             status, headers, _ = request(c.port, "POST", "/api/v1/scheduler", {})

@@ -6,7 +6,6 @@ from cluster import check, main, request, wait
 from ha_cluster import NATIVE, HaCluster, wait_identities
 from ha_log_kit import begin, log_cluster, wait_votes
 
-CLOSED = ["--authenticate_agents", "--authenticate_http_readonly", "--authenticate_http_readwrite"]
 
 
 def restart_all(c, nodes, *flags):
@@ -21,13 +20,15 @@ def restart_all(c, nodes, *flags):
 
 
 def authentication_is_turned_on_host_by_host():
-    with files(users="ops o-secret\nagent a-secret\n", agent="agent a-secret") as f, log_cluster() as c:
+    with files(users="ops o-secret\nagent a-secret\n", agent="agent a-secret") as f, log_cluster(flags=["--open_cluster"], agent_flags=["--open_cluster"]) as c:
         before = begin(c)
         restart_all(c, c.masters, f"--credentials={f['users']}")
         restart_all(c, c.agents, f"--credential={f['agent']}")
         # From here on, clients sign in. A master that does not yet demand credentials ignores them.
         with signed_in("ops", "o-secret"):
-            restart_all(c, c.masters, *CLOSED)
+            for node in c.masters:
+                node.args.remove("--open_cluster")
+            restart_all(c, c.masters)
             wait_identities(c, before, "steady")
             leader, standby = c.leader(), c.standbys()[0]
             for node in leader, standby:
@@ -49,7 +50,7 @@ def authentication_is_turned_on_host_by_host():
 
 
 def the_history_is_copied_only_with_a_password():
-    with files(ops="ops o-secret") as f, signed_in("ops", "o-secret"), HaCluster(masters=2, agents=0, docker="", flags=["--http_credentials=ops:o-secret"]) as c:
+    with files(ops="ops o-secret") as f, signed_in("ops", "o-secret"), HaCluster(masters=2, agents=0, docker="", flags=["--http_credentials=ops:o-secret", "--open_cluster"]) as c:
         leader, standby = c.leader(), c.standbys()[0]
         for node in leader, standby:
             check(request(node.port, "GET", "/muster/history-rows", headers={"Authorization": ""})[0] == 401, "the address of a master is not enough")

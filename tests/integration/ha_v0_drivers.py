@@ -51,7 +51,7 @@ class GoScheduler:
 
 
 def the_go_driver_runs_tasks_and_follows_the_leader():
-    with files(users="joe j-secret\n") as f, HaCluster(masters=2, docker=False, flags=[f"--credentials={f['users']}", "--authenticate_frameworks"]) as c:
+    with files(users="joe j-secret\n") as f, HaCluster(masters=2, docker=False, flags=[f"--credentials={f['users']}", "--authenticate_frameworks", "--open_cluster"]) as c:
         c.wait_ready()
         leader = c.wait_leader()
         other, = c.standbys()

@@ -32,7 +32,7 @@ class Master(contextlib.ExitStack):
         self.port, self.api = cluster.free_ports(2)
         limit = () if HAS_SANITIZER else ("prlimit", f"--as={512 << 20}")
         self.process = cluster.Process(["master", "--ip=127.0.0.1", f"--port={self.port}", f"--marathon_port={self.api}", f"--work_dir={directory}",
-                                        f"--http_credentials={directory}/users", *self.flags],
+                                        f"--http_credentials={directory}/users", "--open_cluster", *self.flags],
                                        directory / "log", limit).start()
         self.callback(self.process.kill)
         wait(self.answers, "the master answers")

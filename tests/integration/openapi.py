@@ -112,7 +112,7 @@ def routes_and_entries_are_the_same():
         subprocess.run([cluster.MUSTER, "init", "localhost", f"--dir={folder}"], check=True, stdout=subprocess.DEVNULL, timeout=60)
         log = pathlib.Path(folder, "master.log")
         master = Process(["master", "--ip=127.0.0.1", "--port=0", "--marathon_port=0", "--hostname=localhost", "--registry=in_memory", f"--work_dir={folder}/work",
-                          f"--secure_dir={folder}/secure", f"--credentials={folder}/secure/credentials.json", "--authenticate_agents", "--authenticate_http_readwrite",
+                          f"--secure_dir={folder}/secure", f"--credentials={folder}/secure/credentials.json", "--no-authenticate_http_readonly",
                           "--logging_level=TRACE"], log).start()
         try:
             wait(lambda: "elected as the leading master" in log.read_text(errors="replace"), "the master has started")

@@ -187,7 +187,7 @@ def acls_limit_what_a_principal_sees_and_changes():
             "teardown_frameworks": [{"principals": {"values": ["ops"]}, "framework_principals": {"type": "ANY"}},
                                     {"principals": {"type": "ANY"}, "framework_principals": {"type": "NONE"}}]}
     with files(users="ops o-secret\nben b-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "o-secret"):
-        with Cluster(docker="", flags=["--authenticate_http_readwrite", f"--credentials={f['users']}", f"--http_credentials={f['users']}",
+        with Cluster(docker="", flags=["--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--credentials={f['users']}", f"--http_credentials={f['users']}",
                                        f"--acls={f['acls']}"]) as c:
             framework = good(c.port, "GET_FRAMEWORKS")["frameworks"][0]["framework_info"]["id"]
             ben = basic("ben", "b-secret")

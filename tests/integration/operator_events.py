@@ -84,7 +84,7 @@ def the_oldest_stream_is_closed_at_the_subscriber_limit():
 def a_subscriber_gets_only_the_events_that_acls_allow():
     acls = {"view_frameworks": [{"principals": {"values": ["ops"]}, "users": {"type": "ANY"}}, {"principals": {"type": "ANY"}, "users": {"type": "NONE"}}]}
     with files(users="ops o-secret\nben b-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "o-secret"):
-        with Cluster(docker="", flags=["--authenticate_http_readwrite", f"--credentials={f['users']}", f"--http_credentials={f['users']}",
+        with Cluster(docker="", flags=["--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--credentials={f['users']}", f"--http_credentials={f['users']}",
                                        f"--acls={f['acls']}"]) as c:
             ben = Events(c.port, **basic("ben", "b-secret"))
             check(ben.first["subscribed"]["get_state"]["get_frameworks"]["frameworks"] == [], "Ben sees no framework", ben.first)

@@ -34,7 +34,7 @@ def shop(db, waits=WAITS):
     """The first host has the database, a pod and the run of a job. host2 has the site and the gateway."""
     with files(users="ops secret\nblogger secret\n", acls=json.dumps(RULES), key=os.urandom(32).hex()) as f, signed_in("ops", "secret"), Webhook() as hook, \
             Cluster([*waits, f"--credentials={f['users']}", f"--acls={f['acls']}", f"--secrets_key={f['key']}", "--authenticate_http_readonly",
-                     "--authenticate_http_readwrite"], docker="", two_processes=True) as c:
+                     "--authenticate_http_readwrite", "--no-authenticate_agents"], docker="", two_processes=True) as c:
         user = User(c)
         user.env["MUSTER_URL"] = f"http://ops:secret@127.0.0.1:{c.api}"
         user.run("apply", "-f", "-", stdin=json.dumps(db))

@@ -148,7 +148,7 @@ def roles_and_reasons_follow_the_acls():
     acls = {**rules("register_frameworks", "roles", "ops"), **rules("view_frameworks", "users", "ops")}
     ann = basic("ann", "a-secret")
     with files(users="ops o-secret\nann a-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "o-secret"):
-        with Cluster([f"--credentials={f['users']}", f"--acls={f['acls']}", "--authenticate_http_readonly", "--authenticate_http_readwrite",
+        with Cluster([f"--credentials={f['users']}", f"--acls={f['acls']}", "--authenticate_http_readonly", "--authenticate_http_readwrite", "--no-authenticate_agents",
                       "--authenticate_http_frameworks"], docker="", two_processes=True) as c:
             s = Scheduler(f"127.0.0.1:{c.port}", password="ops:o-secret", principal="ops", name="batch")
             s.subscribe()

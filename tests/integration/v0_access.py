@@ -21,7 +21,7 @@ USERS = "ops o-secret\njoe j-secret\nann a-secret\n"
 def closed(*flags, **kw):
     """A cluster in which users must sign in to change anything. It has no flag for the authentication of frameworks."""
     with files(users=USERS) as f, signed_in("ops", "o-secret"):
-        with Cluster(docker=False, flags=[f"--credentials={f['users']}", "--authenticate_http_readwrite", *flags], **kw) as c:
+        with Cluster(docker=False, flags=[f"--credentials={f['users']}", "--authenticate_http_readwrite", "--no-authenticate_http_readonly", *flags], **kw) as c:
             yield c
 
 
@@ -33,7 +33,7 @@ def joe(c, **more):
 
 
 def only_a_driver_with_the_right_secret_registers():
-    with closed("--no-authenticate_frameworks") as c:
+    with closed() as c:
         with Driver(c.port, principal="joe") as d:
             check(d.register() == f"Framework at 127.0.0.1:{d.process.port} is not authenticated", "a principal without a sign-in cannot register", d.error)
         with Driver(c.port) as d:

@@ -47,7 +47,7 @@ def main():
         subprocess.run(["go", "build", "-o", program, HERE / "go_executor" / "main.go"], check=True, env={**os.environ, "GOPATH": GOPATH, "GO111MODULE": "off"})
         with open(os.open(credentials, os.O_WRONLY | os.O_CREAT, 0o600), "w") as out:
             out.write("ann secret\n")
-        for flags in ([], [f"--http_credentials={credentials}", "--authenticate_http_readwrite"]):
+        for flags in ([], [f"--http_credentials={credentials}", "--authenticate_http_readwrite", "--no-authenticate_http_readonly"]):
             with stage(*flags) as s:
                 converse(s, program)
     print("ok")

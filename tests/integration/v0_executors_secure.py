@@ -93,7 +93,7 @@ def sign_in_flags(s):
     path = s.cluster.dir / "credentials"
     path.write_text("ann secret\n")
     path.chmod(0o600)
-    return [f"--http_credentials={path}", "--authenticate_http_readwrite"]
+    return [f"--http_credentials={path}", "--authenticate_http_readwrite", "--no-authenticate_http_readonly"]
 
 
 def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():

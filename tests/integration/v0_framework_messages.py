@@ -17,7 +17,7 @@ PATIENT = "--executor_reregistration_timeout=1mins"
 @contextlib.contextmanager
 def running(*agent_flags):
     """A cluster, and a scheduler whose executor runs the task "a"."""
-    with Cluster(docker=False, two_processes=True, agent_flags=[PATIENT, *agent_flags]) as c, Driver(c.port) as d:
+    with Cluster(docker=False, two_processes=True, flags=["--open_cluster"], agent_flags=["--open_cluster", PATIENT, *agent_flags]) as c, Driver(c.port) as d:
         yield c, d, start(d)
 
 
@@ -103,6 +103,11 @@ def the_agent_takes_no_data_directly_if_frameworks_sign_in():
         logged(c, "the master has not named this address")
 
 
+def messages_go_through_the_master_by_default():
+    with Cluster(docker=False) as c, Driver(c.port) as d:
+        check(echo(d, start(d), b"hello") == "master", "the agent could not find the user of a direct message")
+
+
 def an_agent_with_passwords_takes_data_only_from_the_host_of_the_scheduler():
     with files(users="ann secret\n") as f, running(f"--http_credentials={f['users']}", "--authenticate_http_readwrite") as (c, d, agent_id):
         post(c, d, agent_id, source="127.0.0.2")
@@ -112,4 +117,4 @@ def an_agent_with_passwords_takes_data_only_from_the_host_of_the_scheduler():
 
 if __name__ == "__main__":
     cluster.main(messages_need_no_master, messages_follow_the_scheduler_that_takes_over, the_agent_takes_no_data_directly_if_frameworks_sign_in,
-                 an_agent_with_passwords_takes_data_only_from_the_host_of_the_scheduler)
+                 messages_go_through_the_master_by_default, an_agent_with_passwords_takes_data_only_from_the_host_of_the_scheduler)

@@ -425,7 +425,7 @@ def a_name_belongs_to_its_group():
     endpoint = pod("/lab/pod")
     endpoint["containers"][0]["endpoints"] = [{"name": "db", "hostPort": 0, "labels": {"VIP_0": "/store.shop.muster:1"}}]
     with files(users=USERS, acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"), \
-            Cluster(["--authenticate_http_readwrite", f"--credentials={f['users']}", f"--acls={f['acls']}"], docker="") as c:
+            Cluster(["--authenticate_http_readwrite", "--no-authenticate_http_readonly", f"--credentials={f['users']}", f"--acls={f['acls']}"], docker="") as c:
         for given in aliased("/shop/db", "store.shop.muster"), aliased("/solo"), aliased("/lab/given", "store.shop.muster"), aliased("/old.shop"):
             first = c.accepted("POST", "/v2/apps", given)["version"]
         for who, method, path, body, owner in (

@@ -91,7 +91,7 @@ def the_history_has_it_all(c):
 def the_story():
     with files(users="ops secret\npipeline secret\n", master="ops secret", key=os.urandom(32).hex()) as f, signed_in("ops", "secret"):
         flags = [f"--credentials={f['users']}", f"--credential=file://{f['master']}", f"--secrets_key={f['key']}",
-                 "--authenticate_http_readonly", "--authenticate_http_readwrite", *QUICK]
+                 "--authenticate_http_readonly", "--authenticate_http_readwrite", "--no-authenticate_agents", *QUICK]
         with log_cluster(flags=flags, agent_flags=["--gateway"]) as c, Webhook() as hook, Mail(c.dir) as mail:
             for master in c.masters:
                 wait_votes(master)
