@@ -38,6 +38,7 @@ runtime_sources += files(
     'driver/disk/keeper.c',
     'driver/disk/local_volumes.c',
     'driver/disk/kept_store.c',
+    'driver/disk/private.c',
     'driver/disk/remove_tree.c',
     'driver/disk/volumes.c',
     'driver/exec_calls.c',

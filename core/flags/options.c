@@ -525,7 +525,7 @@ static void resolve_work_dir(struct check *c, struct options *o)
     if (is_agent(c->command)) {
         /* Tasks of other users must reach their files, and must not change the agent's.
          * So an agent's files get the modes that the code names. */
-        o->log_umask = umask(022);
+        (void)umask(022);
     }
     if (given == NULL) {
         choose_work_dir(c, o);

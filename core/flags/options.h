@@ -75,9 +75,8 @@ struct options {
     /* For an agent or scheduler: "host:port" of a fixed master, or several such addresses
      * with commas between them. NULL: the election names the master. */
     char *master;
-    char *log_file;     /* absolute; NULL: none */
-    unsigned log_umask; /* the umask that an agent was started with */
-    int log_level;      /* enum mu_log_level */
+    char *log_file; /* absolute; NULL: none */
+    int log_level;  /* enum mu_log_level */
     bool log_json, is_quiet;
 };
 

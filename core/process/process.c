@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -172,11 +173,16 @@ static void request_stop(struct runtime *rt, int exit_code, const char *reason)
 static int open_log_file(const struct options *o, int *fd, struct mu_error *err)
 {
     const char *path = o->log_file;
-    int opened = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY,
-                      0644 & ~o->log_umask);
+    int opened = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY, 0600);
     if (opened < 0) {
         return mu_fail(err, -errno, "--log_dir: open '%s': %s", path,
                        mu_strerror(-errno));
+    }
+    /* Releases up to 0.6.0 have let all users read the file. Its group may be a choice of
+     * the operator. */
+    struct stat st;
+    if (fstat(opened, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IRWXO) != 0) {
+        (void)fchmod(opened, st.st_mode & 0770); /* only its owner can do that */
     }
     /* The first file gets a number above those of the standard streams, because 0 means
      * that there is no log file. */

@@ -1,26 +1,21 @@
 #include "handover.h"
 
 #include <dirent.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <search.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
-
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
 
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "nest.h"
+#include "private_dirs.h"
 
 enum {
     /* Each level of the walk holds a descriptor. */
     HANDOVER_DEPTH_MAX = 200,
-    ACL_ENTRIES_MAX = 256,
     OPEN_DIRECTORY = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
 };
 
@@ -133,52 +128,6 @@ static void give_tree(struct handover *h, int fd, const char *name, unsigned dep
 
 /* ---- volumes ---- */
 
-struct access_list {
-    struct posix_acl_xattr_header head;
-    struct posix_acl_xattr_entry v[ACL_ENTRIES_MAX];
-};
-
-/* Set an entry. The kernel wants the entries sorted by tag and id. */
-static void set_entry(
-    struct access_list *l, size_t *count, uint16_t tag, uint32_t id, unsigned rights)
-{
-    size_t at = 0;
-    while (at < *count &&
-           (le16toh(l->v[at].e_tag) < tag ||
-            (le16toh(l->v[at].e_tag) == tag && le32toh(l->v[at].e_id) < id))) {
-        at++;
-    }
-    if (at == *count || le16toh(l->v[at].e_tag) != tag || le32toh(l->v[at].e_id) != id) {
-        memmove(&l->v[at + 1], &l->v[at], ((*count)++ - at) * sizeof(l->v[0]));
-    }
-    l->v[at] =
-        (struct posix_acl_xattr_entry){htole16(tag), htole16(rights & 7u), htole32(id)};
-}
-
-/* Let the user create files in a directory, as `setfacl -m u:UID:rwx` does. */
-static int share_directory(const struct handover *h, int fd, const struct stat *st)
-{
-    static const char name[] = "system.posix_acl_access";
-    const uint32_t no_id = (uint32_t)ACL_UNDEFINED_ID;
-    struct access_list l = {.head = {htole32(POSIX_ACL_XATTR_VERSION)}};
-    size_t count = 0;
-    ssize_t len = fgetxattr(fd, name, &l, sizeof(l) - 2 * sizeof(l.v[0]));
-    if (len >= (ssize_t)sizeof(l.head)) {
-        count = ((size_t)len - sizeof(l.head)) / sizeof(l.v[0]);
-    } else if (len < 0 && errno != ENODATA) {
-        return -errno;
-    } else {
-        set_entry(&l, &count, ACL_USER_OBJ, no_id, st->st_mode >> 6);
-        set_entry(&l, &count, ACL_GROUP_OBJ, no_id, st->st_mode >> 3);
-        set_entry(&l, &count, ACL_OTHER, no_id, st->st_mode);
-    }
-    set_entry(&l, &count, ACL_USER, h->uid, 7);
-    set_entry(&l, &count, ACL_MASK, no_id, 7);
-    return fsetxattr(fd, name, &l, sizeof(l.head) + count * sizeof(l.v[0]), 0) < 0
-               ? -errno
-               : 0;
-}
-
 static bool is_empty_directory(int fd)
 {
     DIR *dir = list_directory(fd);
@@ -208,7 +157,7 @@ static void give_directory(struct handover *h, int fd, const char *path)
         note_failure(
             h, fchown(fd, h->uid, is_chosen ? st.st_gid : h->gid) < 0 ? -errno : 0, path);
     } else if (has_others && (st.st_mode & S_IXOTH) != 0) {
-        note_failure(h, share_directory(h, fd, &st), path);
+        note_failure(h, plug_acl_allow(fd, h->uid, 7), path);
     } else if (has_others && h->status == 0) {
         /* An entry would show as the group's right to write. Programs such as PostgreSQL
          * then refuse to start. */

@@ -39,6 +39,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "domain/resource_forms.h"
+#include "flags/defaults.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
 #include "probe/prober.h"
@@ -356,7 +357,9 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
     struct mu_resources borrowed = {0};
     /* The machine has found these volumes, and keeps them until the task has ended. */
     (void)!resources_borrowed(fx->task, agent_reserved(r->machine), &borrowed, NULL);
+    bool is_native = strcmp(fx->containerizer, plugin_defaults.native) == 0;
     const struct sandbox_wish wish = {.dir = fx->sandbox,
+                                      .needs_admission = !is_native,
                                       .borrowed = &borrowed,
                                       .fetched = fetched,
                                       .user = fx->task->command.user,

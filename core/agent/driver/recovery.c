@@ -11,6 +11,7 @@
 #include <muster/kind/containerizer.h>
 
 #include "agent/driver/leftovers.h"
+#include "agent/driver/migration/modes.h"
 #include "agent/driver/secrets.h"
 #include "base/alloc.h"
 #include "base/vec.h"
@@ -240,6 +241,7 @@ void recovery_start(struct recovery *r)
     (void)agent_known(r->cfg.machine, on_id, &known);
     secrets_sweep(r->cfg.work_dir, &known);
     mu_map_release(&known);
+    modes_close_old(r->cfg.host, r->cfg.machine, r->cfg.work_dir);
     for (size_t i = 0; i < r->cfg.count; i++) {
         struct part *part = &r->parts[i];
         struct known_list list = {.of = part->by, .recovery = r};

@@ -12,18 +12,20 @@
 
 #include <muster/locked/agent_parts.h>
 
+#include "agent/driver/disk/private.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/migration/modes.h"
 #include "agent/driver/mounts/plan.h"
 #include "base/alloc.h"
+#include "containers/private_dirs.h"
 #include "domain/resource_forms.h"
 #include "system/file.h"
 
 struct sandbox_job {
     const struct mu_host *host;
     char *dir, *user, *fetched;
-    bool has_image;
+    bool has_image, needs_admission;
     struct mu_uris uris;
     char *work_dir;
     struct mu_resources resources, shared, borrowed; /* with the persistent volumes */
@@ -116,14 +118,48 @@ static int give_volumes(const struct sandbox_job *p,
     return rc;
 }
 
+/* If this fails, the task's launch reports the directory that it cannot enter. */
+static void admit_user(const struct sandbox_job *p, const char *above_sandbox, uid_t uid)
+{
+    (void)plug_private_dir_admit(above_sandbox, uid);
+    struct mu_strings dirs = {0};
+    volumes_directories(p->work_dir, &p->resources, &dirs);
+    volumes_directories(p->work_dir, &p->shared, &dirs);
+    volumes_directories(p->work_dir, &p->borrowed, &dirs);
+    for (size_t i = 0; i < dirs.count; i++) {
+        struct plug_private_dir above;
+        if (plug_private_dir_of_volume(dirs.v[i], &above)) {
+            (void)plug_private_dir_admit(above.path, uid);
+        }
+    }
+    mu_strings_release(&dirs);
+}
+
+/* Create the sandbox's directory below a private one. */
+static int make_below_private(const struct sandbox_job *p,
+                              const struct plug_user *user,
+                              struct mu_error *err)
+{
+    struct plug_private_dir above;
+    if (p->work_dir == NULL || !plug_private_dir_of_sandbox(p->dir, &above)) {
+        return make_directory(p, user, p->dir, err);
+    }
+    int rc = private_make_dirs(above.path, p->dir, err);
+    rc = rc == 0 ? make_directory(p, user, p->dir, err) : rc;
+    if (rc == 0 && user->must_switch && !p->has_image) {
+        modes_open_path(p->work_dir, above.path, user);
+        if (p->needs_admission) {
+            admit_user(p, above.path, user->uid);
+        }
+    }
+    return rc;
+}
+
 static int make_sandbox(const struct sandbox_job *p,
                         const struct plug_user *user,
                         struct mu_error *err)
 {
-    int rc = make_directory(p, user, p->dir, err);
-    if (rc == 0 && user->must_switch && !p->has_image && p->work_dir != NULL) {
-        modes_open_path(p->work_dir, p->dir, user);
-    }
+    int rc = make_below_private(p, user, err);
     rc = rc == 0 ? volumes_check(p->work_dir, &p->borrowed, err) : rc;
     rc = rc == 0 ? give_volumes(p, user, &p->resources, err) : rc;
     return rc == 0 ? give_volumes(p, user, &p->shared, err) : rc;
@@ -215,6 +251,7 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
     p->user = mu_xstrdup(wish->user);
     p->fetched = mu_xstrdup(wish->fetched);
     p->has_image = wish->has_image;
+    p->needs_admission = wish->needs_admission;
     p->cb = cb;
     p->arg = arg;
     mu_uris_copy(&p->uris, wish->uris);

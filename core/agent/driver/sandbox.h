@@ -16,6 +16,9 @@ struct sandbox_wish { /* copied */
     const char *dir;
     const char *user; /* owner of the sandbox; NULL: the user of this process */
     bool has_image;   /* the containerizer may find `user` there */
+    /* The task reaches its sandbox and volumes by the host's paths, and its containerizer
+     * does not know containers/private_dirs.h. */
+    bool needs_admission;
     const struct mu_uris *uris;
     /* A directory into which these URIs were fetched ahead. The job renames it to `dir`.
      * If that fails, the job removes it and fetches the files. NULL: none. */

@@ -13,6 +13,7 @@
 #include "agent/driver/migration/stranded.h"
 #include "base/alloc.h"
 #include "containers/output_times.h"
+#include "containers/private_dirs.h"
 
 struct cleaner {
     const struct mu_host *host;
@@ -62,10 +63,23 @@ static void remove_empty_parents(const struct cleaner *c, const char *sandbox)
         return; /* the sandbox was created in another work_dir */
     }
     mu_auto_free char *path = mu_xstrdup(sandbox);
+    struct plug_private_dir executor;
+    if (!plug_private_dir_of_sandbox(sandbox, &executor)) {
+        return;
+    }
+    mu_auto_free char *runs = mu_xasprintf("%s/runs", executor.path);
+    mu_auto_free char *nest = mu_xasprintf("%s/nest", executor.path);
     /* rmdir() refuses a directory that is not empty. So the loop ends at the first
-     * directory that is in use. */
+     * directory that is in use. An executor has `nest` mounted even while that is empty,
+     * so `nest` stays as long as `runs`. */
     do {
         *strrchr(path, '/') = '\0';
+        if (strcmp(path, nest) == 0 && access(runs, F_OK) == 0) {
+            return;
+        }
+        if (strcmp(path, executor.path) == 0) {
+            (void)rmdir(nest);
+        }
     } while (strlen(path) > len && rmdir(path) == 0);
 }
 

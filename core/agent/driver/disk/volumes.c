@@ -15,10 +15,12 @@
 #include <unistd.h>
 
 #include "agent/driver/disk/kept_store.h"
+#include "agent/driver/disk/private.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "apps/applying/sent_record.h"
 #include "base/alloc.h"
 #include "base/omap.h"
+#include "containers/private_dirs.h"
 #include "domain/reservation.h"
 #include "system/file.h"
 
@@ -233,6 +235,16 @@ static int step_aside(const struct volumes *v,
     return status == 0 ? file_sync_parent(link, err) : status;
 }
 
+/* Create the directories above a volume. A volume on a MOUNT disk needs none. */
+static int make_volume_parent(const char *path, struct mu_error *err)
+{
+    struct plug_private_dir above;
+    mu_auto_free char *parent = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path));
+    return plug_private_dir_of_volume(path, &above)
+               ? private_make_dirs(above.path, parent, err)
+               : 0;
+}
+
 /* The three passes of a CREATE. Data moves only if all kept volumes exist, and their
  * records go only when all data has moved. */
 enum pass { PASS_CHECK, PASS_MAKE, PASS_FINISH, PASS_COUNT };
@@ -256,7 +268,10 @@ static int make_one(const struct volumes *v,
     }
     mu_auto_free char *path = directory_of(v->work_dir, d);
     if (kept == NULL) {
-        status = pass == PASS_MAKE ? file_make_dirs(path, 0755, err) : 0;
+        if (pass == PASS_MAKE) {
+            status = make_volume_parent(path, err);
+            return status == 0 ? file_make_dirs(path, 0755, err) : status;
+        }
         return pass == PASS_FINISH ? file_sync_parent(path, err) : status;
     }
     if (pass == PASS_FINISH) {
@@ -274,7 +289,7 @@ static int make_one(const struct volumes *v,
     if (status < 0 || pass == PASS_CHECK) {
         return status;
     }
-    status = make_parent(path, 0755, err);
+    status = make_volume_parent(path, err);
     if (status == 0 && rename(data, path) < 0) {
         status = mu_fail(err, -errno, "move '%s' to '%s': %s", data, path,
                          mu_strerror(-errno));

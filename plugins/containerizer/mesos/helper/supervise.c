@@ -599,15 +599,20 @@ static int make_mounts(struct supervisor *s)
         }
     } else if (!in_namespaces(s)) {
         /* Without a mount namespace, new mounts would appear on the host. */
-        return has_image(s) || s->spec.network_dir != NULL
-                   ? nat_fault_set(&s->fault, 0,
-                                   "images and networks need PID and mount namespaces, "
-                                   "which the agent may not make here")
-                   : nat_volumes_make(&s->spec, -1, &s->fault);
+        if (has_image(s) || s->spec.network_dir != NULL) {
+            return nat_fault_set(&s->fault, 0,
+                                 "images and networks need PID and mount namespaces, "
+                                 "which the agent may not make here");
+        }
+        nat_volumes_admit_user(&s->spec);
+        return nat_volumes_make(&s->spec, -1, &s->fault);
     }
     int rc = nat_network_enter(&s->spec, &s->fault);
     if (rc == 0) {
         rc = nat_mounts_make_slave(&s->fault);
+    }
+    if (rc == 0 && !has_image(s)) {
+        rc = nat_mounts_open_sandbox(&s->spec, &s->fault);
     }
     if (rc == 0) {
         /* Mount the network's files in /etc before the volumes, so that a volume can

@@ -12,11 +12,13 @@
 #include <unistd.h>
 
 #include "containers/nest.h"
+#include "containers/private_dirs.h"
 #include "containers/volume_parts.h"
 #include "fault.h"
 #include "inside.h"
 #include "kit/files.h"
 #include "mount_calls.h"
+#include "procs.h"
 
 /* Hide our mounts from the host. But mounts that the operator adds on the host later are
  * still visible in the container. */
@@ -36,6 +38,56 @@ int nat_mounts_proc(struct nat_fault *fault)
         return nat_fault_set(fault, errno, "mount /proc");
     }
     return 0;
+}
+
+/* Mount the directory `name` of `from` at the same name below `to`. */
+static int show_again(int from, const char *to, const char *name)
+{
+    char source[48];
+    char target[PATH_MAX];
+    (void)snprintf(source, sizeof(source), "/proc/self/fd/%d/%s", from, name);
+    return nat_join(target, sizeof(target), to, name) < 0 ||
+                   (mkdirat(from, name, 0755) < 0 && errno != EEXIST) ||
+                   mkdir(target, 0755) < 0 ||
+                   mount(source, target, NULL, MS_BIND | MS_REC, NULL) < 0
+               ? -1
+               : 0;
+}
+
+int nat_mounts_open_sandbox(const struct nat_spec *spec, struct nat_fault *fault)
+{
+    struct plug_private_dir above;
+    if (!plug_private_dir_of_sandbox(spec->sandbox, &above)) {
+        return 0;
+    }
+    const unsigned long flags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+    int fd = open(above.path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int rc = 0;
+    /* An executor's nested containers come later, and have their sandboxes in "nest". */
+    if (fd < 0 || mount("tmpfs", above.path, "tmpfs", flags, "mode=0755,size=4k") < 0 ||
+        show_again(fd, above.path, "runs") < 0 ||
+        show_again(fd, above.path, "nest") < 0) {
+        rc = nat_fault_set(fault, errno, "mount the sandbox '%s'", spec->sandbox);
+    }
+    plug_close(fd);
+    return rc;
+}
+
+void nat_volumes_admit_user(const struct nat_spec *spec)
+{
+    struct plug_private_dir above;
+    if (!spec->has_user || spec->uid == 0) {
+        return;
+    }
+    /* After a failure, the task reports the directory that it cannot enter. */
+    if (plug_private_dir_of_sandbox(spec->sandbox, &above)) {
+        (void)plug_private_dir_admit(above.path, spec->uid);
+    }
+    for (size_t i = 0; i < spec->volume_count; i++) {
+        if (plug_private_dir_of_volume(spec->volumes[i].host, &above)) {
+            (void)plug_private_dir_admit(above.path, spec->uid);
+        }
+    }
 }
 
 static int volume_fault(struct nat_fault *fault,

@@ -18,6 +18,12 @@
  * mounts the /proc of the PID namespace. */
 int nat_mounts_make_slave(struct nat_fault *fault);
 int nat_mounts_proc(struct nat_fault *fault);
+/* A task without an image uses the host's path of its sandbox, which leads through a
+ * private directory (containers/private_dirs.h). In a new mount namespace, the first
+ * function covers that directory with an open one. So all users of this task can pass,
+ * and no other task of the same user. Without a mount namespace, call the second one. */
+int nat_mounts_open_sandbox(const struct nat_spec *spec, struct nat_fault *fault);
+void nat_volumes_admit_user(const struct nat_spec *spec);
 /* Create the volumes of a container. If the container has an image, call this function
  * twice. The call before nat_root_make(), with root_fd -1, creates the volumes in the
  * sandbox. The call after nat_root_make(), with the container's root directory, creates
