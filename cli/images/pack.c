@@ -33,6 +33,7 @@ struct packing {
     struct mu_buf layer;
     json_t *layers, *keys, *suspects;
     int guessed;
+    bool has_private; /* a path of the checkout's owner keeps its owner and mode */
     struct cli_entries pieces; /* read ahead, in the order of packing */
     size_t next_piece;
 };
@@ -68,6 +69,12 @@ static const char *pack_part(struct packing *p, const struct vf_entry *e)
                            mu_siphash(0, 0, e->path, strlen(e->path)));
 }
 
+static bool is_closed_to_others(const struct vf_entry *e)
+{
+    unsigned needed = e->kind == VF_DIRECTORY ? S_IROTH | S_IXOTH : S_IROTH;
+    return e->kind != VF_LINK && (e->mode & needed) != needed;
+}
+
 static void pack_entry(struct packing *p, const struct vf_entry *e)
 {
     bool is_root = cli_is(p->order, "only", e->path);
@@ -81,7 +88,11 @@ static void pack_entry(struct packing *p, const struct vf_entry *e)
         order.size = e->size;
     }
     /* Somebody has given this path to the service's user. */
-    if (e->uid != p->project.st_uid) {
+    bool is_given = e->uid != p->project.st_uid;
+    bool is_private = !is_given && is_closed_to_others(e) &&
+                      !json_is_true(json_object_get(p->order, "opensAll"));
+    p->has_private |= is_private;
+    if (is_given || is_private) {
         order.uid = e->uid;
         order.gid = e->gid;
         order.mode =
@@ -258,6 +269,10 @@ json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *orde
         "{sisosososisossso*}", "fd", fd, "layers", p.layers, "keys", p.keys, "suspects",
         p.suspects, "guessed", p.guessed, "ignored", list_packed_ignored(&p), "folder",
         p.scan.end.folder, "error", json_string_nocheck(p.scan.error));
+    if (p.has_private) {
+        (void)json_object_set_new(pack, "privateOwner", json_integer(p.project.st_uid));
+        (void)json_object_set_new(pack, "order", json_deep_copy(order));
+    }
     mu_buf_release(&p.layer);
     MU_VEC_RELEASE(&p.pieces);
     cli_scan_release(&p.scan);

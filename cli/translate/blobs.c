@@ -7,6 +7,8 @@
 #include "cli/fields.h"
 #include "cli/images/images.h"
 #include "cli/translate/carried.h"
+#include "cli/translate/kept_defaults.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 
 /* The rest of `path` below the directory, or NULL. */
@@ -177,17 +179,28 @@ const json_t *cmp_blobs_get(const struct cmp_copy_place *at)
 }
 
 /* The value of this label is "ignored" of the mount's pack, as JSON. */
-static const char *ignored_label(const struct cmp_copy_place *at)
+#define IGNORED_LABEL "MUSTER_COMPOSE_IGNORED_"
+/* With this label, the mount's pack has private paths. */
+#define PRIVATE_LABEL "MUSTER_COMPOSE_CLOSED_"
+
+static const char *blob_label(const struct cmp_copy_place *at, const char *prefix)
 {
     struct cmp_run *r = at->all->r;
-    return mu_arena_printf(&r->arena, "MUSTER_COMPOSE_IGNORED_%s",
+    return mu_arena_printf(&r->arena, "%s%s", prefix,
                            strrchr(cmp_store_name(r, "dir", at->target), '-') + 1);
 }
 
-static const char *stored_ignored(const struct cmp_copy_place *at)
+static const char *stored_blob_label(const struct cmp_copy_place *at, const char *prefix)
 {
     return cli_text(json_object_get(cmp_stored(at->all, at->a), "labels"),
-                    ignored_label(at));
+                    blob_label(at, prefix));
+}
+
+static void
+set_blob_label(const struct cmp_copy_place *at, const char *prefix, const char *text)
+{
+    cmp_json_set(json_object_get(at->a->json, "labels"), blob_label(at, prefix),
+                 json_string(text));
 }
 
 static void label_ignored(const struct cmp_copy_place *at, const char *name)
@@ -196,11 +209,11 @@ static void label_ignored(const struct cmp_copy_place *at, const char *name)
     mu_auto_free char *fresh =
         json_array_size(paths) > 0 ? json_dumps(paths, JSON_COMPACT) : NULL;
     /* The same files must restart nothing, even from a copy without git. */
-    const char *text =
-        cli_is(cmp_copies_stored(at), "blob", name) ? stored_ignored(at) : fresh;
+    const char *text = cli_is(cmp_copies_stored(at), "blob", name)
+                           ? stored_blob_label(at, IGNORED_LABEL)
+                           : fresh;
     if (text != NULL && text[0] != '\0') {
-        cmp_json_set(json_object_get(at->a->json, "labels"), ignored_label(at),
-                     json_string(text));
+        set_blob_label(at, IGNORED_LABEL, text);
     }
 }
 
@@ -209,8 +222,9 @@ void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *l
     size_t i;
     const json_t *path;
     struct cmp_run *r = at->all->r;
-    json_auto_t *paths =
-        at->a->is_left_out ? NULL : json_loads(stored_ignored(at), 0, NULL);
+    json_auto_t *paths = at->a->is_left_out
+                             ? NULL
+                             : json_loads(stored_blob_label(at, IGNORED_LABEL), 0, NULL);
     json_array_foreach (paths, i, path) {
         MU_AUTO_BUF(real, CMP_TEXT_MAX);
         const char *name = json_string_value(path);
@@ -226,6 +240,57 @@ void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *l
     }
 }
 
+/* ---- private paths ---- */
+
+/* If the service has the same files with no private path, return that pack. */
+static const json_t *find_stored_open_pack(const struct cmp_copy_place *at,
+                                           struct cli_pack_use use)
+{
+    const struct cmp_packer *packer = at->all->r->world->packer;
+    if (json_object_get(cmp_copies_stored(at), "blob") == NULL) {
+        return NULL;
+    }
+    json_auto_t *order = json_deep_copy(json_object_get(use.pack, "order"));
+    cmp_json_set(order, "opensAll", json_true());
+    use.pack = packer->pack(packer->arg, order);
+    use.is_needed = false;
+    mu_auto_free char *name = use.pack != NULL ? packer->name(packer->arg, &use) : NULL;
+    return name != NULL && cli_is(cmp_copies_stored(at), "blob", name) ? use.pack : NULL;
+}
+
+/* Root does not count, because a server that starts as root may switch its user. */
+static bool runs_as_private_owner(const struct cmp_copy_place *at, const json_t *pack)
+{
+    json_int_t owner = cli_integer(pack, "privateOwner");
+    const char *user = cmp_text(at->a->service, "user", "");
+    const char *id = mu_arena_printf(&at->all->r->arena, "%lld", (long long)owner);
+    return owner != 0 && strcspn(user, ":") == strlen(id) &&
+           strncmp(user, id, strlen(id)) == 0;
+}
+
+/* The pack has private paths, which the running service may read only because its own
+ * copy has none. Returns the pack that the service gets. */
+static const json_t *settle_private_paths(const struct cmp_copy_place *at,
+                                          const struct cli_pack_use *use)
+{
+    if (stored_blob_label(at, PRIVATE_LABEL)[0] == '\0') {
+        const json_t *open = find_stored_open_pack(at, *use);
+        if (open != NULL && (!cmp_rides_along(at->all, at->a, false) ||
+                             cmp_files_must_wait(at->all, at->a))) {
+            cmp_warn(at->all->r, at->entry,
+                     "Every user in the container can read the private files in %s, "
+                     "until the service next changes.",
+                     at->target);
+            return open;
+        }
+        if (!runs_as_private_owner(at, use->pack)) {
+            cmp_kept_guard(at->all, at->a, CMP_KEPT_OPEN_COPY, at->target);
+        }
+    }
+    set_blob_label(at, PRIVATE_LABEL, "true");
+    return use->pack;
+}
+
 const char *cmp_blobs_name(const struct cmp_copy_place *at)
 {
     size_t i;
@@ -233,14 +298,16 @@ const char *cmp_blobs_name(const struct cmp_copy_place *at)
     struct cmp_run *r = at->all->r;
     const struct cmp_app *owner = at->a->original != NULL ? at->a->original : at->a;
     json_auto_t *points = find_blob_points(at);
-    const struct cli_pack_use use = {
-        .pack = cmp_blobs_get(at),
-        .points = points,
-        .repository =
-            mu_arena_printf(&r->arena, "%s/%s", at->all->group + 1, owner->name),
-        .is_needed = !at->a->is_left_out};
+    struct cli_pack_use use = {.pack = cmp_blobs_get(at),
+                               .points = points,
+                               .repository = mu_arena_printf(
+                                   &r->arena, "%s/%s", at->all->group + 1, owner->name),
+                               .is_needed = !at->a->is_left_out};
     json_array_foreach (json_object_get(use.pack, "keys"), i, key) {
         cmp_json_set(points, cli_text(key, "path"), json_false());
+    }
+    if (json_object_get(use.pack, "privateOwner") != NULL) {
+        use.pack = settle_private_paths(at, &use);
     }
     mu_auto_free char *name = r->world->packer->name(r->world->packer->arg, &use);
     if (name == NULL) {

@@ -93,6 +93,12 @@ static bool has_plain_copy(const struct stored_service *s)
     return !has_field(file, "owner") && !has_field(file, "blob");
 }
 
+static bool has_open_copy(const struct stored_service *s)
+{
+    return has_field(cmp_carried_file(s->all, s->a, s->subject), "blob") ||
+           has_plain_copy(s);
+}
+
 static bool has_muster_stop(const struct stored_service *s)
 {
     return !has_field(s->task, "dockerStop") && !has_label(s, PLUG_LABEL_DOCKER_STOP) &&
@@ -177,6 +183,9 @@ static const struct kept_row {
     const char *job_line; /* NULL: the same */
     /* The bridge form always has this behavior, so its list does not name it. */
     bool is_of_bridge;
+    /* For a default that no line keeps, and so no list names: the end of "To prevent
+     * that, ". */
+    const char *remedy;
 } kept_rows[] = {
     [CMP_KEPT_IMAGE_VARIABLE] =
         {"image-variable", has_image_variable,
@@ -188,6 +197,11 @@ static const struct kept_row {
         {"plain-copy", has_plain_copy,
          "@ would get other owners and modes, which may lock the service out.",
          .line = "x-muster: {mounts: {@: copies}}", .is_of_bridge = true},
+    [CMP_KEPT_OPEN_COPY] =
+        {NULL, has_open_copy,
+         "The private files in @ would keep their local owner and mode, which may lock "
+         "the service out.",
+         .remedy = "give them to the service's user, or run 'chmod -R o+rX' on them"},
     [CMP_KEPT_MUSTER_STOP] = {"muster-stop", has_muster_stop,
                               "The stop signal would reach only its first process. If "
                               "that is a script without 'exec', the server is killed "
@@ -228,7 +242,7 @@ static bool leaves_bridge(const struct stored_service *s, const struct kept_row 
 static bool may_keep(const struct stored_service *s, const struct kept_row *row)
 {
     const json_t *entry, *list = json_object_get(s->task, KEPT_FIELD);
-    if (list == NULL || leaves_bridge(s, row)) {
+    if (list == NULL || leaves_bridge(s, row) || row->remedy != NULL) {
         return true;
     }
     if (row->name == NULL) {
@@ -274,13 +288,15 @@ void cmp_kept_guard(struct cmp_apps *all,
         return;
     }
     const char *line = a->is_job && row->job_line != NULL ? row->job_line : row->line;
+    const char *remedy = row->remedy != NULL
+                             ? row->remedy
+                             : mu_arena_printf(&all->r->arena, "give the service '%s'",
+                                               with_subject(&s, line));
     const char *text = mu_arena_printf(
-        &all->r->arena,
-        CLI_PLACE
-        ": '%s' loses a default of %s. %s To prevent that, give the service '%s'.",
+        &all->r->arena, CLI_PLACE ": '%s' loses a default of %s. %s To prevent that, %s.",
         CLI_PLACE_OF(a->service->place), a->service->key,
         leaves_bridge(&s, row) ? "bridge mode" : "an earlier Muster version",
-        with_subject(&s, row->harm), with_subject(&s, line));
+        with_subject(&s, row->harm), remedy);
     /* The name of the file need not be UTF-8. */
     (void)json_object_set_new_nocheck(all->out->ending_defaults, text, json_true());
 }

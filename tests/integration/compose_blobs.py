@@ -48,7 +48,7 @@ def each_checkout_gives_the_same_digest():
         put(p.folder, content)
         ignore(p.folder, "nothing")
         p.release(web=SITE)
-        for umask, user in (0o002, 1234), (0o077, 0):
+        for umask, user in (0o002, 1234), (0o022, 0):
             shutil.rmtree(p.folder)
             p.folder = p.folder.with_name(f"clone{umask}")
             put(p.folder, dict(reversed(content.items())))
@@ -141,6 +141,29 @@ def a_strict_umask_makes_no_secrets():
         ignore(p.folder, "nothing")
         subprocess.run(["git", "add", "site"], cwd=p.folder, check=True)
         check(p.run("diff", web=SITE) == 0, "unless git tracks it", p.sent)
+
+
+def private_paths_stay_private():
+    """The previous release has opened them. The mock stores what the CLI of this release sends for an open checkout, which is the same."""
+    with project() as p:
+        put(p.folder, {"site/big": LARGE, "site/admin/page": "1"})
+        for path in p.folder, *p.folder.rglob("*"):
+            os.chown(path, 1234, 1234)
+        p.release(web=SITE)
+        opened = files(p.apps["web"])
+        (p.folder / "site/admin").chmod(0o700)
+        check(p.run("diff", web=SITE) == 0 and "until the service next changes" in p.said, "an unchanged service keeps its copy", p.said)
+        changed = {"volumes": SITE, "environment": {"A": "1"}}
+        p.refuses("may lock the service out", "apply", web=changed)
+        (p.folder / "site/big").write_text(LARGE + "x")
+        p.refuses("may lock the service out", "apply", web=SITE)
+        (p.folder / "site/big").write_text(LARGE)
+        owner = {"volumes": SITE, "user": "1234:1234"}
+        check("lock the service out" not in p.release(web=owner) and files(p.apps["web"]) != opened, "the files' owner cannot be locked out", p.said)
+        check("lock the service out" not in p.release(web=changed), "the guard applies only once", p.said)
+        (p.folder / "site/admin").chmod(0o755)
+        p.release(web=changed)
+        check(files(p.apps["web"]) == opened, "a path that is opened again changes the mount at once", p.apps)
 
 
 def suspects_fit_into_the_definition():
@@ -311,6 +334,8 @@ def releases_and_rollbacks_bring_their_files():
                               "one": LARGE, "small/a": "small\n"}.items():
             p.write(name, content)
         p.write("site/run", "#!/bin/sh\necho ran", 0o755)
+        p.write("site/closed/a", "1\n")
+        os.chmod(p.dir / "site/closed", 0o700)
         (p.dir / "site/link").symlink_to("index")
         (p.dir / "site/current").symlink_to("a")
         check(p.command(NEW, "diff", "-f", "compose.yaml", "--network=private") == 7 and not list(c.dir.glob("work/pushed_images/*")), "diff uploads nothing", p.said)
@@ -318,6 +343,8 @@ def releases_and_rollbacks_bring_their_files():
         p.up()
         seen = inside(p, "cd /site; cat link empty word small/a; ./run; cmp /one small/one; touch tmp/a a/cache/a; cp a/video /out; touch new 2>/dev/null || echo refused")
         check(seen == ["1", "hidden", "small", "ran", "refused"] and (p.out / "video").read_bytes() == video, "the task has all files", seen)
+        seen = muster(p, "compose", "exec", "-T", "-u", "1000", "web", "sh", "-c", "stat -c %u:%a /site/closed; cat /site/index /site/closed/a 2>/dev/null; true").split()
+        check(seen == ["0:700", "1"], "another user in the container reads no private directory", seen)
         stored = [path for name in ("pushed_images", "unpacked_files") for path in (c.dir / "work" / name).rglob("*") if path.is_file()]
         check(stored and not any(b"hidden" in path.read_bytes() for path in stored), "no blob and no tree has a key")
         if not cluster.if_long(True):
@@ -351,6 +378,7 @@ if __name__ == "__main__":
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
     cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, the_limit_names_the_way_forward,
                  a_deployed_blob_is_read_once_and_no_change_is_missed,
-                 password_files_stay_out_of_a_blob, a_strict_umask_makes_no_secrets, a_deployer_uses_only_its_own_blobs, releases_and_rollbacks_bring_their_files,
+                 password_files_stay_out_of_a_blob, a_strict_umask_makes_no_secrets, private_paths_stay_private,
+                 a_deployer_uses_only_its_own_blobs, releases_and_rollbacks_bring_their_files,
                  *cluster.if_long(a_volume_is_left_when_its_files_change, suspects_fit_into_the_definition, a_fresh_clone_warns_of_ignored_files,
                                   key_files_stay_secrets, a_removed_mount_blocks_nothing, a_bad_blob_starts_no_task))
