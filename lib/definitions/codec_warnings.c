@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "apps/app_confinement.h"
 #include "apps/app_executor.h"
 #include "apps/app_network.h"
 #include "apps/backups/gaps.h"
@@ -187,7 +188,8 @@ void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
     const struct sink s = {.cb = cb, .arg = arg};
     warn_of_kept(&s, app->extra_json, plug_app_has_executor(app));
     warn_if(
-        &s, app->may_run_unconfined, "container.linuxInfo",
+        &s, app->may_run_unconfined && !plug_app_needs_confinement(app),
+        "container.linuxInfo",
         "is not enforced on agents that cannot do that, because an older version has "
         "stored this definition. Change the definition to have it enforced everywhere.");
     warn_of_labels(&s, &app->labels);

@@ -56,7 +56,13 @@ const char *linux_info_obstacle(const struct mu_pairs *parameters, uint32_t abil
     return NULL;
 }
 
-bool linux_info_has_rights(const struct mu_pairs *parameters)
+bool linux_info_has_rights(const struct mu_app *app)
 {
-    return (linux_info_needs(parameters) & NEEDS_RIGHTS) != 0;
+    return app->container_type == MU_CONTAINER_MESOS &&
+           (linux_info_needs(&app->parameters) & NEEDS_RIGHTS) != 0;
+}
+
+bool linux_info_is_optional(const struct mu_app *app)
+{
+    return app->may_run_unconfined && linux_info_has_rights(app);
 }

@@ -181,7 +181,7 @@ static bool has_files(const struct mu_app *app)
 static const struct mu_pairs *enforced_linux_info(const struct mu_app *app)
 {
     static const struct mu_pairs none;
-    return app->container_type == MU_CONTAINER_DOCKER || app->may_run_unconfined
+    return app->container_type == MU_CONTAINER_DOCKER || linux_info_is_optional(app)
                ? &none
                : &app->parameters;
 }

@@ -12,6 +12,7 @@
 #include <muster/json_writer.h>
 
 #include "apps/app_borrows.h"
+#include "apps/app_confinement.h"
 #include "apps/app_network.h"
 #include "apps/app_secrets.h"
 #include "apps/local_volume.h"
@@ -23,6 +24,7 @@
 #include "containers/images/pins.h"
 #include "containers/linux_info.h"
 #include "containers/may_finish.h"
+#include "domain/linux_info.h"
 #include "domain/task_patch.h"
 #include "domain/texts.h"
 #include "launch/env.h"
@@ -171,7 +173,7 @@ static void build_container(const struct task_place *place, struct mu_container_
     c->privileged = app->privileged;
     c->force_pull = plug_image_is_forced(&image);
     mu_pairs_copy(&c->parameters, &app->parameters);
-    if (app->may_run_unconfined) {
+    if (linux_info_is_optional(app)) {
         mu_pairs_add(&c->parameters, PLUG_MAY_RUN_UNCONFINED, "true");
     }
     mu_volumes_copy(&c->volumes, &app->volumes);
@@ -432,6 +434,9 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
     }
     if (app->borrows.count > 0 && mu_pairs_get(out, PLUG_LABEL_SHARES) == NULL) {
         mu_pairs_add(out, PLUG_LABEL_SHARES, "true");
+    }
+    if (plug_app_is_confined(app) && mu_pairs_get(out, PLUG_LABEL_CONFINED) == NULL) {
+        mu_pairs_add(out, PLUG_LABEL_CONFINED, "true");
     }
     if (app->fills_volumes) {
         add_fills_label(app, out);

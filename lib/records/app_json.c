@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_confinement.h"
 #include "apps/compose/codec_write.h"
 #include "base/alloc.h"
 #include "codec/volume_json.h"
@@ -136,12 +137,6 @@ static void ports_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     }
 }
 
-static bool has_rights(const struct mu_app *a)
-{
-    return a->container_type == MU_CONTAINER_MESOS &&
-           linux_info_has_rights(&a->parameters);
-}
-
 /* Marathon's name for `pull` is docker.forcePullImage, and its name for `params` is
  * docker.parameters. */
 static void container_encode(struct mu_jw *w, const struct mu_app *a)
@@ -161,7 +156,7 @@ static void container_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "privileged", a->privileged);
     mu_jw_key(w, "params");
     mu_pairs_encode(w, &a->parameters);
-    mu_jw_opt_true(w, "enforced", has_rights(a) && !a->may_run_unconfined);
+    mu_jw_opt_true(w, "enforced", linux_info_has_rights(a) && !a->may_run_unconfined);
     mu_jw_key(w, "volumes");
     mu_volumes_encode(w, &a->volumes);
     mu_jw_object_end(w);
@@ -183,7 +178,7 @@ static void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_a
     a->privileged = mu_jr_bool(r, c, "privileged");
     mu_pairs_decode(r, c, "params", &a->parameters);
     /* Older versions do not write this member. */
-    a->may_run_unconfined = has_rights(a) && !mu_jr_bool(r, c, "enforced");
+    a->may_run_unconfined = linux_info_has_rights(a) && !mu_jr_bool(r, c, "enforced");
     mu_volumes_decode(r, c, "volumes", &a->volumes);
 }
 
@@ -601,6 +596,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     placement_encode(w, a);
     timing_encode(w, a);
     pod_encode(w, a->pod);
+    mu_jw_opt_true(w, "confined", plug_app_is_confined(a));
     disks_encode(w, "disks", a);
     externals_encode(w, "externals", &a->externals);
     list_encode(w, "secret_volumes", &a->secret_volumes);
@@ -680,6 +676,11 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
      * name. See read_secrets() in app_extra_json.c. */
     app_extra_decode(r, mu_jr_string(r, o, "extra"), a);
     pod_decode(r, o, a);
+    /* Releases up to 0.6.0 do not write this member. For an app with rights of its own,
+     * `enforced` has decided. */
+    if (plug_app_needs_confinement(a) && !linux_info_has_rights(a)) {
+        a->may_run_unconfined = !mu_jr_bool(r, o, "confined");
+    }
     disks_decode(r, o, "disks", a);
     externals_decode(r, o, "externals", &a->externals);
     mu_pairs_decode(r, o, "secret_volumes", &a->secret_volumes);

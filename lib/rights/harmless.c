@@ -1,6 +1,7 @@
 /* See harmless.h. */
 #include "rights/harmless.h"
 
+#include "apps/app_confinement.h"
 #include "apps/app_executor.h"
 #include "apps/app_network.h"
 #include "apps/local_volume.h"
@@ -49,23 +50,6 @@ bool plug_image_is_disguised(const char *name)
     return false;
 }
 
-/* A native task shares the key rings and the System V IPC of the host's user with its id.
- * Distributions give their accounts lower ids than these. */
-static bool is_spare_user(const char *user)
-{
-    if (user == NULL || strcmp(user, "nobody") == 0 || strcmp(user, "nobody:") == 0) {
-        return user != NULL;
-    }
-    do {
-        size_t len = strspn(user, DIGITS);
-        if (user[0] == '0' || len < 5 || len > 9 || len != strcspn(user, ":")) {
-            return false;
-        }
-        user += len + (user[len] == ':');
-    } while (user[0] != '\0');
-    return true;
-}
-
 static void judge_program(const char *image,
                           uint32_t type,
                           const char *user,
@@ -78,7 +62,7 @@ static void judge_program(const char *image,
     } else if (plug_image_is_disguised(image)) {
         tell_harm(out, PLUG_HARM_FIXED, "image", "the 'image'", image,
                   "Name it by its registry, or as 'muster image push' prints it.");
-    } else if (type != MU_CONTAINER_DOCKER && !is_spare_user(user)) {
+    } else if (type != MU_CONTAINER_DOCKER && !plug_is_spare_user(user)) {
         tell_harm(out, PLUG_HARM_FIXED, NULL,
                   "a native container whose 'user' may be one of the host", NULL,
                   "Set 'user' to \"nobody\" or to numbers from 10000, such as "

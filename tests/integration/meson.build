@@ -167,6 +167,7 @@ scripts = [
     ['musl_client', 1800, 'root long', {'script': '../platforms/musl_client', 'downloads': true}],
     ['muster_api', 600, 'root docker'],
     ['name_server', 300, 'root debian_13'],
+    ['native_confinement', 300, 'root', {'release': previous_release}],
     ['native_images', 300, 'root'],
     ['runtime_parity', 600, 'root docker'],
     ['network_filter', 300, 'root debian_13'],

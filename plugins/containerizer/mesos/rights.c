@@ -40,6 +40,22 @@ asker(const struct mu_task_info *task, const char *key, const char *other)
                : group_of(task);
 }
 
+/* A pod has the label on its executor. */
+bool nat_rights_are_as_in_docker(const struct mu_task_info *task)
+{
+    return mu_pairs_get(&task->labels, PLUG_LABEL_CONFINED) != NULL ||
+           (group_of(task) != &no_wishes &&
+            mu_pairs_get(&task->executor->labels, PLUG_LABEL_CONFINED) != NULL);
+}
+
+bool nat_rights_name_profile(const struct mu_task_info *task)
+{
+    const struct mu_pairs *asked =
+        &asker(task, PLUG_SECCOMP_PROFILE, PLUG_SECCOMP_UNCONFINED)->parameters;
+    return mu_pairs_get(asked, PLUG_SECCOMP_PROFILE) != NULL ||
+           mu_pairs_get(asked, PLUG_SECCOMP_UNCONFINED) != NULL;
+}
+
 /* Return true if the task asks for capabilities, a profile or rlimits of its own. */
 static bool confine_is_asked(const struct mu_task_info *task)
 {
@@ -51,7 +67,7 @@ static bool confine_is_asked(const struct mu_task_info *task)
             return true;
         }
     }
-    return false;
+    return nat_rights_are_as_in_docker(task);
 }
 
 static int choose_rlimits(const struct mu_container_info *c,
@@ -244,6 +260,8 @@ struct nat_namespaces nat_rights_namespaces(const struct mu_task_info *task)
                         PLUG_IPC_SHARE_PARENT)) {
         /* As in Mesos, the parent of a group and of a single task is the agent. */
         r.flags = NAT_HOST_IPC;
+    } else if (nat_rights_are_as_in_docker(task)) {
+        r.flags = group != &no_wishes ? NAT_GROUP_IPC : NAT_OWN_IPC;
     }
     const char *mib =
         mu_pairs_get(&(r.flags == NAT_OWN_IPC ? own : group)->parameters, PLUG_SHM_SIZE);

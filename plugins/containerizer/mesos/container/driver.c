@@ -63,7 +63,9 @@ static int find_mesos_rights(struct rights_request *r)
                              &r->rights.user, &r->err);
         r->rights.has_user = rc == 0;
     }
-    return rc < 0 ? rc : nat_rights_find(&r->c->n->confine, r->task, &r->rights, &r->err);
+    return rc < 0 ? rc
+                  : nat_confinement_find_mesos(r->c->n->confinement, r->task, &r->rights,
+                                               &r->err);
 }
 
 static void find_rights(void *arg)

@@ -191,3 +191,39 @@ int nat_confinement_find(struct nat_confinement *c,
     }
     return rc;
 }
+
+int nat_confinement_find_mesos(struct nat_confinement *c,
+                               const struct mu_task_info *task,
+                               struct nat_rights *rights,
+                               struct mu_error *err)
+{
+    int rc = nat_rights_find(&c->n->confine, task, rights, err);
+    if (rc < 0 || !nat_rights_are_as_in_docker(task)) {
+        return rc;
+    }
+    struct nat_confine *made = rights->confine;
+    made->no_new_privs = true;
+    if (!made->has_bounding) {
+        made->has_bounding = true;
+        made->bounding = nat_docker_default_capabilities();
+    }
+    if (nat_rights_name_profile(task)) {
+        return 0;
+    }
+    if (nat_seccomp_profile[0] == '\0') {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "the task needs a build of Muster with libseccomp and with "
+                       "Docker's seccomp profile, or 'seccomp' in its linuxInfo");
+    }
+    /* The operator's profile applies in addition. A task may name a larger bounding set
+     * than it can ever use, so only its effective capabilities allow more calls. */
+    free(mu_steal(&made->filter.code));
+    made->filter = (struct nat_filter){0};
+    made->second_filter = &c->n->confine.filter;
+    uint64_t capabilities =
+        made->has_effective ? made->effective : nat_docker_default_capabilities();
+    (void)pthread_mutex_lock(&c->lock);
+    rc = copy_filter(c, capabilities, &made->filter, err);
+    (void)pthread_mutex_unlock(&c->lock);
+    return rc;
+}

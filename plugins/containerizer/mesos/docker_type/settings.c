@@ -48,7 +48,7 @@ static bool names_all(const struct mu_strings *names)
     return has_all;
 }
 
-static uint64_t default_capabilities(void)
+uint64_t nat_docker_default_capabilities(void)
 {
     static const char *const names[] = {
         "AUDIT_WRITE", "CHOWN",   "DAC_OVERRIDE", "FOWNER",           "FSETID",
@@ -72,7 +72,7 @@ static int choose_capabilities(const struct nat_confine *flags,
     if (rc < 0 || (rc = read_capabilities(&d->dropped_capabilities, &dropped, err)) < 0) {
         return rc;
     }
-    uint64_t kept = default_capabilities() & ~dropped;
+    uint64_t kept = nat_docker_default_capabilities() & ~dropped;
     if (d->is_privileged.is_on) {
         added = NAT_ALL_CAPABILITIES;
     } else if (names_all(&d->added_capabilities)) {

@@ -54,4 +54,6 @@ char *nat_docker_plain_path(const char *path);
 /* Whether another mount at the same path replaces this one, as it replaces a VOLUME. */
 bool nat_docker_mount_yields(const struct dkr_mount *m);
 
+uint64_t nat_docker_default_capabilities(void);
+
 #endif

@@ -262,7 +262,8 @@ static void start(void *arg)
     if (x->docker != NULL) {
         x->code = find_docker_program_rights(x);
     } else if (x->task != NULL) {
-        x->code = nat_rights_find(&x->n->confine, x->task, &x->rights, &x->err);
+        x->code =
+            nat_confinement_find_mesos(x->n->confinement, x->task, &x->rights, &x->err);
     }
     if (x->code == 0) {
         x->code = nat_spawn(&x->spawn, &x->err);

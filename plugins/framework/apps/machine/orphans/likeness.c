@@ -342,6 +342,21 @@ static bool same_checks(const struct mu_checks *a, const struct mu_checks *b)
 
 /* a runs, and b is wanted. The variables hold the amounts of the resources, so these need
  * no comparison. */
+/* A task of an earlier release runs without the label for its confinement. */
+static bool same_labels(const struct mu_pairs *runs, const struct mu_pairs *wanted)
+{
+    struct mu_pairs rest = {0};
+    bool is_confined = mu_pairs_get(runs, PLUG_LABEL_CONFINED) != NULL;
+    for (size_t i = 0; i < wanted->count; i++) {
+        if (is_confined || strcmp(wanted->v[i].key, PLUG_LABEL_CONFINED) != 0) {
+            mu_pairs_add(&rest, wanted->v[i].key, wanted->v[i].value);
+        }
+    }
+    bool same = mu_pairs_equal(runs, &rest);
+    mu_pairs_release(&rest);
+    return same;
+}
+
 static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b)
 {
     bool same_executor =
@@ -354,7 +369,7 @@ static bool same_task(const struct mu_task_info *a, const struct mu_task_info *b
                   mu_resources_equal(&a->executor->resources, &b->executor->resources);
     return same_executor && same_command(&a->command, &b->command) &&
            same_container(&a->container, &b->container) &&
-           mu_pairs_equal(&a->labels, &b->labels) && same_grace(a, b) &&
+           same_labels(&a->labels, &b->labels) && same_grace(a, b) &&
            same_checks(&a->checks, &b->checks) &&
            mu_pairs_equal(&a->secret_env, &b->secret_env) &&
            same_files(&a->files, &b->files) &&
