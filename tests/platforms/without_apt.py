@@ -112,6 +112,9 @@ def the_quickstart_serves_the_sample_on_loopback():
             wait(lambda: page(8000) == "Hello from Muster\n" and "page.js" in call("curl", "-sL", "--noproxy", "*", "http://127.0.0.1:8080/"), "the sample and the web UI respond")
             listeners = call("ss", "-Hltn").split()[3::5]
             check(listeners and all(one.startswith("127.0.0.1:") for one in listeners), "only loopback has ports", listeners)
+            inner = call("docker", "exec", call("docker", "ps", "--quiet").strip(), "ss", "-Hltn").split()[3::5]
+            check(inner and not any(one.startswith(("0.0.0.0:", "*:", "[::]:")) for one in inner), "the sample does not listen on all interfaces", inner)
+            check(status_for_nobody("http://127.0.0.1:8000/stderr") == "404", "the sample does not serve its logs")
             only_the_password_opens_the_relay(output)
             laptop.run("scripts/quickstart", status=1)
             check(page(8000), "a second start leaves the first alone")
