@@ -10,7 +10,7 @@ import machines
 from machines import call
 import cluster
 from cluster import check, wait
-from cluster_life import PACKAGE, WEB, ask, join, provide_package, released_package, step, tasks, with_hosts
+from cluster_life import PACKAGE, WEB, ask, join, no_request_fails, provide_package, released_package, step, tasks, with_hosts
 from howto import Page
 from over_ssh import sshd_and_sudo, version_on
 from story_of_2014 import DEFINITION, SECOND_MASTER, ZK
@@ -30,6 +30,9 @@ systemctl start docker
 mkdir -p image/bin && cp /bin/busybox image/bin && image/bin/busybox --install image/bin
 tar -C image -c . | docker import - libmesos/ubuntu
 """
+BRIDGED = {"id": "/bridged", "cmd": "echo >index.html; exec httpd -f -p 80", "cpus": 0.1, "mem": 32, "healthChecks": WEB["healthChecks"],
+           "networks": [{"mode": "container/bridge"}], "expose": [{"port": "http", "public": 9001}],
+           "container": {"type": "DOCKER", "docker": {"image": "libmesos/ubuntu"}, "portMappings": [{"containerPort": 80, "name": "http"}]}}
 
 
 def as_user(user, command):
@@ -59,18 +62,20 @@ def start_released_cluster(*names):
     for host in hosts:
         host.install(released_package())
         host.copy(PACKAGE, "muster.deb")
+        host.run("printf 'services=true\\ngateway=true\\n' >>/etc/muster/agent.conf")
     first.run("systemctl enable --now muster-master muster-agent")
     for host in others:
         host.run(f"echo master={first.address}:5050 >>/etc/muster/agent.conf; systemctl enable --now muster-agent")
     wait_for_agents(first, len(hosts))
-    app = {**{key: value for key, value in WEB.items() if key != "expose"}, "instances": len(hosts), "constraints": [["hostname", "UNIQUE"]]}
+    app = {**WEB, "instances": len(hosts), "constraints": [["hostname", "UNIQUE"]]}
     first.run("muster app create -", text=json.dumps(app))
     return hosts
 
 
 def check_tasks(hosts, before):
     def is_healthy():
-        return [app["healthy"] for app in (ask(hosts[0], "app list") or {}).get("apps", [])] == [len(hosts)]
+        apps = (ask(hosts[0], "app list") or {}).get("apps", [])
+        return apps and all(app["healthy"] == len(hosts) for app in apps)
     wait_for_agents(hosts[0], len(hosts))
     wait(is_healthy, "all instances are healthy", 120, every=1)
     check(tasks(hosts) == before and len(before) == len(hosts), "no task has restarted", before, tasks(hosts))
@@ -95,22 +100,21 @@ def check_secure(master, hosts, visitor):
 def three_open_hosts_stay_open_at_their_operators_word():
     hosts = host1, host2, host3 = start_released_cluster("host1", "host2", "host3")
     before = tasks(hosts)
-    with step("the upgrade of the master and of an agent"):
-        for host in host1, host2:
-            host.run(refused_upgrade(host)["true"])
-            host.run("systemctl restart muster-agent")  # the previous release still starts
-            check_tasks(hosts, before)
-            host.run(UPGRADE)
-            check_tasks(hosts, before)
-    with step("the wrong decision, and its correction"):
-        commands = refused_upgrade(host3)
-        host3.run(commands["false"])
-        said = host3.run(UPGRADE)
-        print(said, flush=True)
-        check("muster-agent.service refuses to start" in said and "muster init" in said and "--open_cluster" in said, "the package shows the agent's refusal")
-        check([property_of(host3, "muster-agent", name) for name in ("ActiveState", "NRestarts")] == ["failed", "0"], "the agent does not start over and over")
-        host3.run(commands["true"] + "; systemctl restart muster-agent")
+    with no_request_fails(hosts, "the upgrade of open hosts"):
+        host2.run(refused_upgrade(host2)["true"])
+        host2.run("systemctl restart muster-agent")  # the previous release still starts
         check_tasks(hosts, before)
+        host2.run(UPGRADE)
+        check_tasks(hosts, before)
+        # The wrong decision, and its correction.
+        for host, unit in (host3, "muster-agent"), (host1, "muster-master"):
+            commands = refused_upgrade(host)
+            host.run(commands["false"])
+            said = host.run(UPGRADE)
+            print(said, flush=True)
+            check(f"{unit}.service does not start" in said and "muster init" in said and "--open_cluster" in said, "the package shows the refusal")
+            host.run(commands["true"] + "; systemctl try-restart muster-master muster-agent")
+            check_tasks(hosts, before)
     check(status_of(host3, "host1:8080/v2/apps", "nobody") == 200 and is_reported_as_open(host1), "the cluster is open, and the status says so")
     with step("muster init and the joins, with MUSTER_OPEN_CLUSTER=true"):
         host1.run("muster init --start")
@@ -126,14 +130,19 @@ def a_single_host_closes_at_its_operators_word():
     other, = machines.boot("host2")
     before = tasks(hosts)
     check(status_of(other, "host1:8080/v2/apps") == 200, "the previous release serves another machine")
-    host.run(refused_upgrade(host)["false"])
-    host.run(UPGRADE)
-    check_tasks(hosts, before)
+    host.run(IMAGE)
+    host.run("muster app create -", text=json.dumps(BRIDGED))
+    container = host.run("docker ps -q")
+    with no_request_fails(hosts, "the upgrade of a single host"):
+        host.run(refused_upgrade(host)["false"])
+        check("does not start" not in host.run(UPGRADE), "the services start")
+        check_tasks(hosts, before)
+    check(status_of(other, "host1:9001/") == 200 and host.run("docker ps -q") == container, "the same container serves its published port")
     check(host.run("ps -o user= -p " + property_of(host, "muster-master", "MainPID")) == "muster\n", "the master runs without root")
     host.run("useradd --groups muster ann")
-    for port in 5050, 5051, 8080:
-        got = [status_of(other, f"host1:{port}/metrics"), *(status_of(host, f"localhost:{port}/metrics", user) for user in ("nobody", "ann", "root"))]
-        check(got == [0, 403, 200, 200], f"port {port} serves only root and the group muster", got)
+    for route in "5050/state", "5051/state", "8080/v2/apps":
+        got = [status_of(other, f"host1:{route}"), *(status_of(host, f"localhost:{route}", user) for user in ("nobody", "ann", "root"))]
+        check(got == [0, 403, 200, 200], f"{route} serves only root and the group muster", got)
     with step("a later upgrade asks nothing"):
         host.run("rm /etc/default/muster; dpkg -i muster.deb")
         check_tasks(hosts, before)
