@@ -893,11 +893,6 @@ bool access_gate_may(void *arg,
                      const char *object)
 {
     struct access_gate *g = arg;
-    /* The rules of --acls give no permissions to an executor. An executor may use only
-     * its own container, and the operator API enforces this restriction. */
-    if (begins(principal, MU_PRINCIPAL_EXECUTOR)) {
-        return false;
-    }
     if (plug_is_host(principal) && action != MU_ACTION_REGISTER_AGENTS) {
         return false;
     }

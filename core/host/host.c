@@ -20,6 +20,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/parse.h"
 #include "base/vec.h"
 #include "host/timers.h"
 #include "host/workers.h"
@@ -191,7 +192,8 @@ struct rt_host {
     struct http_client *client;  /* NULL: not needed yet */
     struct byte_streams streams; /* connections to other members of the cluster */
     bool checks_servers;
-    struct view *views; /* the core's view is the last */
+    uint8_t master_ports[(UINT16_MAX + 1) / 8]; /* one bit for each port */
+    struct view *views;                         /* the core's view is the last */
     MU_VEC(struct offer) offers;
     uint64_t random_pool[RANDOM_POOL];
     size_t random_left;
@@ -454,6 +456,12 @@ static bool host_may(const struct mu_host *h,
                      const char *object)
 {
     const struct rt_access *access = &host_of(h)->access;
+    /* An executor may use only its own container, which the operator API checks itself.
+     */
+    if (principal != NULL &&
+        strncmp(principal, MU_PRINCIPAL_EXECUTOR, strlen(MU_PRINCIPAL_EXECUTOR)) == 0) {
+        return false;
+    }
     return access->may == NULL || access->may(access->arg, principal, action, object);
 }
 
@@ -470,6 +478,27 @@ void rt_host_set_tls(struct rt_host *host, const struct tls_context *tls)
 void rt_host_check_servers(struct rt_host *host)
 {
     host->checks_servers = true;
+}
+
+void rt_host_note_master_port(struct rt_host *host, uint16_t port)
+{
+    host->master_ports[port / 8] |= (uint8_t)(1u << (port % 8));
+}
+
+/* The core connects only to masters. Plugins also connect to tasks and other servers. */
+static bool must_check_server(const struct mu_host *h, const char *address)
+{
+    struct rt_host *host = host_of(h);
+    const char *colon = strrchr(address, ':');
+    uint64_t port = 0;
+    if (!host->checks_servers || colon == NULL ||
+        mu_parse_u64(colon + 1, &port, NULL) < 0 || port > UINT16_MAX) {
+        return false;
+    }
+    if (rt_host_plugin(h) == NULL) {
+        rt_host_note_master_port(host, (uint16_t)port);
+    }
+    return (host->master_ports[port / 8] & (1u << (port % 8))) != 0;
 }
 
 static int host_write_task(const struct mu_host *h,
@@ -549,8 +578,7 @@ static int host_stream_connect(const struct mu_host *h,
                                struct mu_stream **out,
                                struct mu_error *err)
 {
-    /* Plugins also connect to tasks and to other servers. */
-    bool checks_server = host_of(h)->checks_servers && rt_host_plugin(h) == NULL;
+    bool checks_server = must_check_server(h, address);
     return byte_dial(&host_of(h)->streams, address, timeout_ms, checks_server, events,
                      arg, out, err);
 }

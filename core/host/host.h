@@ -67,9 +67,10 @@ void rt_host_set_http_server(struct rt_host *host, struct http_server *server);
 struct tls_context;
 void rt_host_set_tls(struct rt_host *host, const struct tls_context *tls);
 
-/* Let the core's stream_connect() reach only servers that a trusted user of this machine
- * runs. */
+/* Let stream_connect() reach a master only if a trusted user of this machine runs it. The
+ * masters' ports are those to which the core connects, and those that are noted. */
 void rt_host_check_servers(struct rt_host *host);
+void rt_host_note_master_port(struct rt_host *host, uint16_t port);
 
 /* Set the result of master_address. Call this before plugins start. The address is
  * copied. */

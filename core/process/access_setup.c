@@ -382,7 +382,7 @@ static void warn_if_open(const struct access_setup *s, const bool *realms)
             s->host, MU_WARN,
             "everybody who reaches the ports of this process can run commands on "
             "the hosts of the cluster",
-            "ip=%s protect_with=muster init", s->options->listen_ip);
+            "ip=%s protect_with=%s", s->options->listen_ip, "muster init");
     }
 }
 

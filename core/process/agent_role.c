@@ -32,10 +32,13 @@
 void agent_role_set_leader(void *arg, const struct mu_member *leader)
 {
     struct roles *r = arg;
-    if (leader == NULL ||
-        !own_machine_accepts(r->runtime, "the leading master", leader->hostname,
-                             leader->ip) ||
-        r->drivers.agent == NULL) {
+    if (leader == NULL || !own_machine_accepts(r->runtime, "the leading master",
+                                               leader->hostname, leader->ip)) {
+        return;
+    }
+    rt_host_note_master_port(r->runtime->services, leader->port);
+    rt_host_note_master_port(r->runtime->services, leader->app_port);
+    if (r->drivers.agent == NULL) {
         return;
     }
     /* An old leader would admit this agent, because it does not check versions. */

@@ -7,7 +7,6 @@ from ha_cluster import NATIVE, HaCluster, wait_identities
 from ha_log_kit import begin, log_cluster, wait_votes
 
 
-
 def restart_all(c, nodes, *flags):
     """Restart the nodes with more flags, one after another, as an operator does it."""
     for node in nodes:

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import tempfile
 
-from cluster import MUSTER, Cluster, Process, check, main, request, wait
+from cluster import MUSTER, Cluster, Process, check, main, processes_with, request, wait
 from v0_scheduler import Driver
 from v1_scheduler import Scheduler, scalar, task
 
@@ -157,7 +157,7 @@ def a_daemon_that_needs_other_machines_refuses_to_start():
 
 def other_users_of_the_machine_get_nothing():
     os.environ["SUDO_UID"] = "4000"
-    with bare() as c:
+    with bare(agent_flags=["--gateway", "--gateway_http_port=0", "--gateway_https_port=0"]) as c:
         del os.environ["SUDO_UID"]
         routes = [(c.api, "GET", "/v2/apps", None), (c.api, "POST", "/v2/apps", APP), (c.port, "GET", "/state", None), (c.agent_port, "GET", "/state", None),
                   (c.port, "POST", "/api/v1/scheduler", SUBSCRIBE), (c.port, "POST", "/master/mesos.scheduler.Call", b""), (c.port, "GET", "/api/v1/agent-link", None),
@@ -191,8 +191,10 @@ def other_users_of_the_machine_get_nothing():
             impostor = socket.create_server(("127.0.0.1", c.port))
         with impostor:
             wait(lambda: "but its user is nobody" in c.processes[1].log.read_text(), "the agent refuses the impostor")
-            with impostor.accept()[0] as connection:
-                check(connection.recv(100) == b"", "the agent has sent it nothing")
+            for _ in range(6):  # its link and its gateway take turns
+                with user(NOBODY), impostor.accept()[0] as connection:
+                    sent = connection.recv(100)
+                    check(sent == b"", "the agent has sent it nothing", sent)
 
 
 def executors_and_schedulers_of_other_users_work_and_gain_nothing():
@@ -206,6 +208,14 @@ def executors_and_schedulers_of_other_users_work_and_gain_nothing():
         for port, path in (c.agent_port, "/api/v1/executor"), (c.port, "/api/v1/scheduler"):
             check(ask_as(OTHER, port, "POST", path, SUBSCRIBE)[0] == 403, "a user without a task stays out", path)
         check(ask_as(NOBODY, c.api, "POST", "/v2/apps", APP)[0] == 403, "a task's user cannot create apps")
+
+        # An executor's token is good for its own container only.
+        environment = pathlib.Path(f"/proc/{processes_with(f'{c.dir}/with_token.py')[0]}/environ").read_text().split("\0")
+        token = {"Authorization": "Bearer " + next(v for v in environment if v.startswith("MESOS_EXECUTOR_AUTHENTICATION_TOKEN=")).split("=")[1]}
+        c.accepted("POST", "/v2/apps", {**APP, "id": "root", "cmd": "echo sesame; exec sleep 1000"})
+        read = {"type": "READ_FILE", "read_file": {"path": c.executor_of(c.wait_running("root", 1)[0]["id"])["directory"] + "/stdout", "offset": 0}}
+        statuses = [ask_as(uid, c.agent_port, "POST", "/api/v1", call, token)[0] for uid, call in ((0, read), (NOBODY, read), (NOBODY, {"type": "GET_FLAGS"}))]
+        check(statuses == [200, 404, 403], "an executor reads no other sandbox", statuses)
 
         own_id = {"value": c.get("/v2/info")["frameworkId"]}
         forbidden = {"root": {"command": {"value": "true", "user": "root"}}, "container": {"container": {"type": "MESOS"}},
@@ -286,7 +296,8 @@ def a_bare_master_keeps_its_apps_to_itself():
             with without_directory(first), without_directory(bare()) as second, without_directory(bare("--registry=in_memory", "--quorum=1")) as forgetful:
                 for c, name in (first, "/first"), (second, "/second"), (forgetful, "/lost"):
                     c.accepted("POST", "/v2/apps", {**APP, "id": name, "instances": 0})
-                twin = subprocess.run([MUSTER, *(arg for arg in first.processes[0].args if arg != "--ip=127.0.0.1"), "--ip=127.0.0.2"], capture_output=True, text=True, timeout=60, check=False)
+                words = [arg for arg in first.processes[0].args if arg != "--ip=127.0.0.1"]
+                twin = subprocess.run([MUSTER, *words, "--ip=127.0.0.2"], capture_output=True, text=True, timeout=60, check=False)
                 check(twin.returncode == 1 and "--work_dir" in twin.stderr, "a master that would share the directory does not run", twin)
                 for c in first, second, forgetful:
                     c.processes[0].kill()

@@ -119,7 +119,7 @@ def acls_and_rate_limits_apply_to_drivers():
 
 
 def a_restarted_master_asks_a_driver_to_sign_in_again():
-    with closed("--driver_reregister_timeout=100ms", two_processes=True) as c, joe(c) as d:
+    with closed("--driver_reregister_timeout=100ms", "--no-authenticate_agents", two_processes=True) as c, joe(c) as d:
         d.register()
         wait_in_book(c, d.info["id"]["value"])
         c.processes[0].kill()

@@ -121,7 +121,7 @@ class Play:
 
 
 def the_master_answers_as_in_the_recorded_conversations_with_mesos():
-    with Cluster(docker=False, two_processes=True, flags=["--allocation_interval=50ms"]) as c:
+    with Cluster(docker=False, two_processes=True, flags=["--allocation_interval=50ms", "--open_cluster"], agent_flags=["--open_cluster"]) as c:
         for name, steps in CONVERSATIONS.items():
             with contextlib.ExitStack() as stack:
                 play = Play(c, stack)

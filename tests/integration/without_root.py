@@ -11,6 +11,7 @@ from cluster import Cluster, check, wait
 
 NOBODY = pwd.getpwnam("nobody")
 AS_NOBODY = ["setpriv", f"--reuid={NOBODY.pw_uid}", f"--regid={NOBODY.pw_gid}", "--clear-groups", "--inh-caps=-all", "--bounding-set=-all", "--no-new-privs"]
+OBEYS_ANYBODY = ["--open_cluster"]  # nobody is not in the group muster
 APP = {"id": "one", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000"}
 
 
@@ -36,7 +37,7 @@ def user_of(process):
 
 def a_master_runs_apps_as_an_ordinary_user():
     for name, flags in clusters():
-        c = Cluster(flags, docker="", two_processes=True)
+        c = Cluster(flags, docker="", two_processes=True, agent_flags=OBEYS_ANYBODY)
         c.dir.chmod(0o755)
         give(c.dir / "master")
         c.processes[0].prefix = AS_NOBODY
@@ -50,7 +51,7 @@ def a_master_runs_apps_as_an_ordinary_user():
 
 
 def a_master_that_was_root_can_restart_as_an_ordinary_user():
-    with Cluster(["--registry=replicated_log"], docker="", two_processes=True) as c:
+    with Cluster(["--registry=replicated_log"], docker="", two_processes=True, agent_flags=OBEYS_ANYBODY) as c:
         c.dir.chmod(0o755)
         master = c.processes[0]
         c.accepted("POST", "/v2/apps", APP)

@@ -432,7 +432,6 @@ static void an_executor_may_only_call_its_agent(void **state)
     struct answer a = ask_port(&f, "agent", MU_ACTION_OPERATE, "Authorization", token);
     assert_int_equal(a.status, 0);
     assert_string_equal(a.principal, MU_PRINCIPAL_EXECUTOR "c1");
-    assert_false(access_gate_may(f.gate, a.principal, MU_ACTION_VIEW_TASKS, NULL));
     assert_int_equal(ask_port(&f, "agent", MU_ACTION_READ, "Authorization", token).status,
                      401);
     assert_int_equal(ask(&f, MU_ACTION_OPERATE, "Authorization", token).status, 401);
