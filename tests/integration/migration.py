@@ -90,6 +90,7 @@ class Service(cluster.Process):
         self.write("program", f'#!/bin/bash\nunset MUSTER_CONFIG_ROOT MUSTER_PROGRAM\nexec "{cluster.MUSTER}" "${{@/"/var/lib/muster"/{self.root}}}"\n')
         (self.root / "program").chmod(0o755)
         env = {**os.environ, "MUSTER_CONFIG_ROOT": str(self.root), "MUSTER_PROGRAM": str(self.root / "program")}
+        del env["MUSTER_OPEN_CLUSTER"]  # the page's file must set it
         with open(self.log, "ab") as out:
             self.popen = subprocess.Popen([*self.prefix, ROOT / "scripts/debian/start", *self.args], stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=env)
 
