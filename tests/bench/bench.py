@@ -44,13 +44,21 @@ WRAPPERS["idle_agents"] = WRAPPERS["large_table"]
 WRAPPERS["tokens"] = WRAPPERS["jobs"]
 WRAPPERS["long_life"] = WRAPPERS["nomad"] = WRAPPERS["watching"] = WRAPPERS["volume_times"] = WRAPPERS["network.one_change"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]
 INSIDE, BESIDE = "--inside=", "--beside="
+# In these modules, a master recovers simulated agents, which claim to be on other machines.
+OPEN_CLUSTERS = {"failover", "jobs", "large_failover", "scale"}
+
+
+def load(module):
+    if module in OPEN_CLUSTERS:
+        os.environ["MUSTER_OPEN_CLUSTER"] = "true"
+    return importlib.import_module(module)
 
 
 def measure_here(name, quick):
     table = meter.Table(is_part=True)
     module, _, function = name.partition(".")
     try:
-        getattr(importlib.import_module(module), function or "run")(table, quick)
+        getattr(load(module), function or "run")(table, quick)
     except (AssertionError, OSError, subprocess.SubprocessError) as error:
         table.skip(f"{name}: ended early", error)
 
@@ -91,7 +99,7 @@ def main(arguments):
         measure_here(value_of(arguments, INSIDE), quick)
         return
     if "--short" in arguments:  # this form is a test, so errors are not caught
-        importlib.import_module("scale").run_short(meter.Table())
+        load("scale").run_short(meter.Table())
         return
     one, five, fifteen = os.getloadavg()
     print(f"{os.cpu_count()} processors, load average {one:.1f} {five:.1f} {fifteen:.1f}"

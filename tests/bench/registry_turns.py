@@ -15,7 +15,7 @@ import sys
 import time
 
 BUILD = pathlib.Path(sys.argv[1]).resolve() if len(sys.argv) > 1 else sys.exit(__doc__)
-os.environ.update(MUSTER_BENCH_BUILD=str(BUILD), MUSTER_TEST_BINARY=str(BUILD / "muster"), MUSTER_LONG_TURN="3ms")
+os.environ.update(MUSTER_BENCH_BUILD=str(BUILD), MUSTER_TEST_BINARY=str(BUILD / "muster"), MUSTER_LONG_TURN="3ms", MUSTER_OPEN_CLUSTER="true")
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
 import cluster  # noqa: E402 (it reads the variables above)
