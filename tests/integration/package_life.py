@@ -3,6 +3,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import tempfile
 
@@ -147,6 +148,8 @@ def an_upgrade_from_open_defaults_needs_the_operators_decision():
                                       (master, clients + "authenticate_agents", True), (master, clients + "authenticate_slaves=True", True),
                                       (master, clients + "authenticate_agents\nno-authenticate_http_frameworks", False), (master, "http_credentials=ann:secret", False),
                                       (agent, clients, True), (agent, "http_credentials=/users\nauthenticate_http_readwrite", False),
+                                      (master, clients + "authenticate_agents\nno-authenticate_frameworks\nopen_cluster", False),
+                                      (scheduler, "http_credentials=ann:secret\nauthenticate_http_readwrite=false", False),
                                       (scheduler, "http_credentials=ann:secret", True), (scheduler, "http_credentials=file:///users", False)):
             (CONFIG / f"{in_use.split('-')[-1]}.conf").write_text(flags + "\n")
             ask(in_use, passes)
@@ -164,6 +167,16 @@ def an_upgrade_from_open_defaults_needs_the_operators_decision():
                 run("sh", "-c", command)
                 ask(in_use, True)
                 DEFAULTS.unlink()
+        DEFAULTS.write_text("MUSTER_OPEN_CLUSTER=false\n")
+        run("ip", "address", "add", "10.88.0.1/32", "dev", "lo")
+        with socket.create_server(("0.0.0.0", 31001)), socket.create_server(("10.88.0.1", 2222)):
+            ask(agent, True)
+            with socket.create_server(("10.88.0.1", 31000)):
+                (command,) = re.findall(r"(?m)^    (.*advertise_ip=10.88.0.1 .*)", ask(agent, False))
+                run("sh", "-c", command)
+                ask(agent, True)
+        run("ip", "address", "delete", "10.88.0.1/32", "dev", "lo")
+        DEFAULTS.unlink()
         (CONFIG / "secure").mkdir()
         (CONFIG / "secure/host.pem").touch()
         ask(master, True)
