@@ -293,8 +293,9 @@ struct mu_app {
      * are the numbers of executorResources in extra_json, or 0 without such an executor.
      */
     int64_t executor_cpus_milli, executor_mem_milli, executor_disk_milli;
-    /* Since 0.9, and set by the scheduler. An older version has stored these capabilities
-     * or this seccomp profile. So the app also runs on agents that cannot enforce them.
+    /* Since 0.9, and set by the scheduler. An older version has stored this definition.
+     * So the app also runs on agents that cannot enforce its capabilities or seccomp
+     * profile. An app without these runs without the restrictions of a deployer's task.
      */
     bool may_run_unconfined;
     /* Since 0.9. A change of these entries restarts no instance. */
