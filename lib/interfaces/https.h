@@ -44,10 +44,21 @@ struct plug_gateway {
 };
 typedef void (*plug_gateway_cb)(void *arg, const struct plug_gateway *gateway);
 
+/* Whether visitors can reach a host name over HTTPS. */
+enum plug_site_tls {
+    PLUG_TLS_NO_GATEWAY,
+    PLUG_TLS_NONE,
+    /* A gateway has trusted proxies or certificate files, and the leader cannot tell
+     * which names those serve. */
+    PLUG_TLS_POSSIBLE,
+    PLUG_TLS_CERTIFICATE
+};
+
 /* The other direction, which the plugin `services` offers. */
 struct plug_gateway_calls {
     uint32_t struct_size;
     void (*each)(void *instance, const char *name, plug_gateway_cb cb, void *arg);
+    enum plug_site_tls (*tls_of)(void *instance, const char *name);
 };
 
 #endif

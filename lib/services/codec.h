@@ -120,6 +120,7 @@ struct svc_line {
     bool spares_ipv6;      /* SVC_LINE_HELLO: an upgraded gateway that could serve IPv6 */
     bool checks_roles;     /* SVC_LINE_HELLO: the host knows role_path */
     bool checks_passwords; /* SVC_LINE_HELLO: the host knows credentials */
+    bool has_own_tls; /* SVC_LINE_HELLO: it has trusted proxies or certificate files */
     bool passes;
     const char *port_id;
     uint64_t open;

@@ -1,9 +1,11 @@
 """Compose projects that the previous release has applied, through an upgrade. Run under with-dockerd, with that version in MUSTER_TEST_OLD_BINARY."""
+import json
 import os
+import subprocess
 
 import cluster
 import upgrade_kit
-from cluster import check
+from cluster import check, wait
 from differential_kit import Project, one_host
 
 NEW = os.path.abspath(cluster.MUSTER)
@@ -64,7 +66,7 @@ def projects_pass_an_upgrade():
             p.up()
             p.wait_ready()
             p.muster = NEW
-        cluster.wait(lambda: c.get("/muster/apps/mounts/seed")["status"] == "finished", "the script ends")
+        wait(lambda: c.get("/muster/apps/mounts/seed")["status"] == "finished", "the script ends")
         before = containers(ordinary, mounts)
         an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
         host.kill()  # after SIGTERM, `muster local` would stop its tasks
@@ -88,5 +90,43 @@ def projects_pass_an_upgrade():
         check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
 
 
+def an_old_password_needs_https_with_the_next_change():
+    def apply(binary, status=0, command="sleep 1000", **entry):
+        app = {"id": "/site", "cmd": command, "instances": 0, "expose": [{"host": "a.test", "path": "/admin", "basicAuth": {"user": "a", "password": "b"}, **entry}]}
+        done = subprocess.run([binary, "apply", f"--url=127.0.0.1:{c.api}", "-f", "-"], input=json.dumps(app), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+        check(done.returncode == status, f"apply exits with {status}", done.returncode, done.stdout)
+        return done.stdout
+
+    def responds(status, why):
+        wait(lambda: cluster.request(80, "GET", "/admin", headers={"Host": "a.test"})[0] == status, why)
+
+    def advice():
+        return str(c.get("/muster/status").get("advice"))
+    c = one_host()
+    host = c.processes[0]
+    host.start = lambda: upgrade_kit.run(host, upgrade_kit.OLD)
+    with c:
+        apply(NEW)
+        responds(401, "the old release asks for the password over plain HTTP")
+        host.kill()
+        upgrade_kit.run(host, NEW)
+        c.wait_ready()
+        wait(lambda: "a.test of /site accepts its password over plain HTTP" in advice(), "the status names the entry")
+        wait(lambda: c.get("/muster/services?view=hosts")["gateway_count"], "the gateway is back")
+        version = c.app("site")["version"]
+        for binary in NEW, upgrade_kit.OLD:
+            apply(binary)
+            check("'https: off'" in apply(binary, 1, "sleep 1001"), "a change stops, and names the line")
+        check(c.app("site")["version"] == version, "the app is as it was")
+        responds(401, "the site works as before")
+        check("not served until it has a certificate" in apply(NEW, https="redirect"), "a user who chooses HTTPS is warned")
+        responds(301, "plain HTTP is redirected")
+        check("needs HTTPS" in advice() and "httpsOnly" not in str(c.app("site")), "the status says what is missing", advice())
+        apply(NEW, command="sleep 1001", https="redirect")
+        apply(NEW, https="off")
+        responds(401, "a site without HTTPS asks for the password")
+        check("a.test" not in advice(), "the status is content", advice())
+
+
 if __name__ == "__main__":
-    cluster.main(projects_pass_an_upgrade)
+    cluster.main(projects_pass_an_upgrade, an_old_password_needs_https_with_the_next_change)

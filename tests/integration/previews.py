@@ -1,15 +1,19 @@
 """Previews beside their production project: the example pipeline with a deployer's token, passwords, isolation and expiry."""
 import base64
+import contextlib
+import http.client
 import json
 import os
 import re
 import shutil
+import ssl
 
 import yaml
 
 import cluster
 from client import EXAMPLES, MUSTER, URL, Site, run
 from cluster import Cluster, check, wait
+from proxy import make_certificate
 
 DOMAIN = "pr-12.preview.example.org"
 SHOP = """
@@ -37,10 +41,20 @@ networks:
 """
 
 
-def visit(host, password=None):
+def visit(host, password=None, is_secure=False):
     login = {"Authorization": "Basic " + base64.b64encode(f"team:{password}".encode()).decode()} if password else {}
-    status, _, text = cluster.request(80, "GET", "/", headers={"Host": host, **login})
-    return text.split() if status == 200 else status
+    connection = http.client.HTTPConnection("127.0.0.1", 443 if is_secure else 80, timeout=60)
+    with contextlib.closing(connection), contextlib.suppress(ConnectionError, ssl.SSLError):  # the gateway may still lack the certificate
+        connection.connect()
+        if is_secure:
+            connection.sock = ssl._create_unverified_context().wrap_socket(connection.sock, server_hostname=host)
+        connection.request("GET", "/", headers={"Host": host, **login})
+        response = connection.getresponse()
+        return response.read().decode().split() if response.status == 200 else response.status
+
+
+def visit_preview(password=None):
+    return visit(DOMAIN, password, is_secure=True)
 
 
 class Team:
@@ -69,9 +83,19 @@ class Team:
         print(done.stderr, done.stdout)
 
 
+def the_password_needs_https(site):
+    wait(lambda: visit(DOMAIN) == 301, "plain HTTP is redirected before there is a certificate")
+    check(visit(DOMAIN, "first") == 301, "plain HTTP does not accept the password")
+    chain, key = site.project / "chain.pem", site.project / "key.pem"
+    make_certificate(DOMAIN, chain, key)
+    chain.write_text(chain.read_text() + key.read_text())
+    site.admin("certificate", "set", DOMAIN, chain)
+    wait(lambda: visit_preview() == 401, "HTTPS asks for the password")
+
+
 def the_preview_is_isolated(team):
-    wait(lambda: visit(DOMAIN, "first") == ["one"], "the preview has its own volume, and inherits no stored variable")
-    check(visit(DOMAIN) == visit(DOMAIN, "wrong") == 401, "the preview asks for its password")
+    wait(lambda: visit_preview("first") == ["one"], "the preview has its own volume, and inherits no stored variable")
+    check(visit_preview() == visit_preview("wrong") == 401, "the preview asks for its password")
     shown = team.muster("app show pr/12/web --json")
     check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares nothing, and stores no password", shown)
     check('"enabled": false' in team.muster("job show pr.12.report --json"), "its schedule is off")
@@ -101,6 +125,7 @@ def a_pull_request_gets_a_preview():
         for project in "shop", "pr":
             site.admin("compose", "-p", project, "variables", "import", "stored.env", cwd=site.project)
         team.pipeline("opened", "first", "one")
+        the_password_needs_https(site)
         the_preview_is_isolated(team)
         team.compose("up -d", None, "Add --expires")
         team.compose("up --wait --expires 3d")
@@ -111,8 +136,8 @@ def a_pull_request_gets_a_preview():
             team.muster("diff -f compose.yaml -f compose.preview.yaml --name pr/12")
             check(team.compose("run --rm -T web cat /data/index.html").split() == ["one", "two"], "a one-off container has the preview's volume")
             team.muster("app rollback pr/12")
-            wait(lambda: visit(DOMAIN, "second") == ["one", "two", "one"], "a rollback keeps the new password")
-            check(visit(DOMAIN, "first") == 401, "the old password stays invalid")
+            wait(lambda: visit_preview("second") == ["one", "two", "one"], "a rollback keeps the new password")
+            check(visit_preview("first") == 401, "the old password stays invalid")
             team.pipeline("closed")
             team.compose("up --wait --expires 3d --preview-keep=schedules")
             check('"enabled": true' in team.muster("job show pr.12.report --json"), "the schedule runs if asked")

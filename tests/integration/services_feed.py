@@ -79,7 +79,7 @@ def the_table_has_the_options_of_a_site(c, host):
     check("around allowFrom" in problems, "the user is told", problems)
     c.accepted("POST", "/v2/apps", {"id": "/locked", "cmd": "true", "instances": 0, "expose": [{"host": "b.test", "basicAuth": {"user": "a", "password": "b"}}]})
     door, = (d for d in wait(lambda: host.table.get("/locked"), "a site with a password is in the table")["ports"][0]["doors"] if "host" in d)
-    check(door["credentials"].startswith("a/") and door["prefers_https"], "the door has the credentials", door)
+    check(door["credentials"].startswith("a/") and door["https"], "the door has the credentials, and redirects all plain HTTP", door)
     c.wait_quiet()
     c.accepted("DELETE", "/v2/apps/locked")
     c.accepted("DELETE", "/v2/apps/site")

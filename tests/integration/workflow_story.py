@@ -34,7 +34,7 @@ PREVIEW = """
 services:
   web:
     x-muster:
-      expose: !override [{port: 3000, host: pr-12.example.org, basicAuth: {user: team, password: sesame}}]
+      expose: !override [{port: 3000, host: pr-12.example.org, https: "off", basicAuth: {user: team, password: sesame}}]
 """
 
 

@@ -27,7 +27,7 @@ PLAIN_HEADERS = {"lib/base/alloc.h", "lib/base/base64.h", "lib/base/parse.h", "l
 KIT_HEADERS = PLAIN_HEADERS | {f"lib/base/{name}.h" for name in "check hash heap host_calls list map sm vec".split()} | {"lib/apps/mounts/mounts.h"}
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
 # These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
-# and a view. older/words.h, rollback/protection.h and applying/manual.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
+# and a view. older/words.h, rollback/protection.h, applying/manual.h and applying/old_passwords.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/engine_only.h",
                      "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
                      "lib/apps/port_check.h", "lib/apps/app_confinement.h",
@@ -37,7 +37,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
-                     "lib/apps/applying/manual.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
+                     "lib/apps/applying/manual.h", "lib/apps/applying/old_passwords.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
                      "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h",
                      "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",

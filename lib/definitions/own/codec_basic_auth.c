@@ -70,6 +70,7 @@ read_password_hash(const struct mrt_at *at, const json_t *auth, const char *doma
 void mrt_basic_auth_copy(const struct mrt_at *in,
                          const json_t *o,
                          const struct mu_exposed *e,
+                         enum plug_https https,
                          struct mu_jw *w)
 {
     const json_t *auth = mrt_read_object(in, o, "basicAuth");
@@ -99,6 +100,9 @@ void mrt_basic_auth_copy(const struct mrt_at *in,
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "user", user);
         mu_jw_kv_string(w, "passwordHash", hash);
+        if (https != PLUG_HTTPS_OFF) {
+            mu_jw_kv_bool(w, PLUG_AUTH_HTTPS_ONLY, true);
+        }
         mu_jw_object_end(w);
     }
 }

@@ -13,6 +13,7 @@
 #include "interfaces/role_check.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
@@ -86,12 +87,15 @@ static void copy_site_list(struct mu_jw *w, const char *key, struct mu_strings *
     mu_strings_release(taken);
 }
 
-static void copy_redirects(const struct mrt_at *in,
-                           const json_t *o,
-                           const struct mu_exposed *e,
-                           struct mu_jw *w)
+static enum plug_https copy_redirects(const struct mrt_at *in,
+                                      const json_t *o,
+                                      const struct mu_exposed *e,
+                                      struct mu_jw *w)
 {
-    static const char *const modes[] = {"auto", "redirect", "off", NULL};
+    static const char *const modes[] = {[PLUG_HTTPS_AUTO] = "auto",
+                                        [PLUG_HTTPS_REDIRECT] = "redirect",
+                                        [PLUG_HTTPS_OFF] = "off",
+                                        NULL};
     int mode = mrt_read_enum(in, o, "https", modes);
     plug_kv_optional(w, "https", mode > 0 ? modes[mode] : NULL);
     if (mode > 0 && e->host == NULL) {
@@ -112,6 +116,7 @@ static void copy_redirects(const struct mrt_at *in,
         mrt_refuse(in, "redirectFrom", "needs a 'host' without '*' in the same entry");
     }
     copy_site_list(w, "redirectFrom", &names);
+    return mode > 0 ? (enum plug_https)mode : PLUG_HTTPS_AUTO;
 }
 
 static void copy_allowed(const struct mrt_at *in,
@@ -202,7 +207,7 @@ static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *a
     int64_t seconds = 0;
     mu_jw_init(&w, &text);
     mu_jw_object_begin(&w);
-    copy_redirects(in, o, e, &w);
+    enum plug_https https = copy_redirects(in, o, e, &w);
     if (copy_switch(in, o, "stripPath", &w) && e->path == NULL) {
         mrt_refuse(in, "stripPath", "needs a 'path' in the same entry");
     }
@@ -212,7 +217,7 @@ static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *a
     copy_allowed(in, o, e, &w);
     (void)copy_switch(in, o, "proxyProtocol", &w); /* see check_site() */
     copy_role_check(in, o, app, &w);
-    mrt_basic_auth_copy(in, o, e, &w);
+    mrt_basic_auth_copy(in, o, e, https, &w);
     mu_jw_object_end(&w);
     if (text.len > strlen("{}")) {
         char key[24];
@@ -493,6 +498,8 @@ static void write_site(struct mu_jw *w, const char *json)
     json_auto_t *o = json != NULL ? json_loads(json, 0, NULL) : NULL;
     const char *key;
     json_t *value;
+    /* No client sets this field. */
+    (void)json_object_del(json_object_get(o, "basicAuth"), PLUG_AUTH_HTTPS_ONLY);
     json_object_foreach (o, key, value) {
         char text[SITE_JSON_MAX];
         size_t len =

@@ -3,7 +3,11 @@
  * A definition stores a user and a hash, "SALT/DIGEST" in hexadecimal digits. The digest
  * is the SHA-256 of the password followed by the salt. A gateway computes it for each
  * request, so a slow hash would let any visitor use up its CPU. The gateways get both
- * values as the credentials "USER/SALT/DIGEST". No I/O. */
+ * values as the credentials "USER/SALT/DIGEST".
+ *
+ * Unless the entry has `https: off`, the decoder adds the stored field `httpsOnly`, and
+ * the gateways then redirect all plain HTTP. The entries of releases up to 0.6.0 lack it,
+ * and accept the password over plain HTTP while they have no certificate. No I/O. */
 #ifndef PLUG_TRAFFIC_BASIC_AUTH_H
 #define PLUG_TRAFFIC_BASIC_AUTH_H
 
@@ -13,6 +17,25 @@
 #include "services/traffic/site.h"
 
 enum { PLUG_AUTH_USER_MAX = 64, PLUG_AUTH_SALT_LEN = 16, PLUG_AUTH_DIGEST_LEN = 64 };
+
+#define PLUG_AUTH_HTTPS_ONLY "httpsOnly"
+
+enum plug_auth_http {
+    PLUG_AUTH_NO_RULE,    /* the entry has no password, or has `https: off` */
+    PLUG_AUTH_NEVER_HTTP, /* it has `httpsOnly` */
+    PLUG_AUTH_OLD_ENTRY
+};
+
+static inline enum plug_auth_http plug_auth_http_of(const struct mu_app *app,
+                                                    size_t entry)
+{
+    if (plug_site_get(app, entry, "basicAuth") == NULL ||
+        plug_site_https(app, entry) == PLUG_HTTPS_OFF) {
+        return PLUG_AUTH_NO_RULE;
+    }
+    return plug_site_get(app, entry, PLUG_AUTH_HTTPS_ONLY) != NULL ? PLUG_AUTH_NEVER_HTTP
+                                                                   : PLUG_AUTH_OLD_ENTRY;
+}
 
 /* The length of the valid user name that `text` begins with, or 0. */
 static inline size_t plug_auth_user_len(const char *text)

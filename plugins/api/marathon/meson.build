@@ -6,6 +6,7 @@ marathon_sources = files(
     'apply/delays.c',
     'apply/manual_settings.c',
     'apply/orphans.c',
+    'apply/passwords.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

@@ -188,6 +188,7 @@ static void add_outer_doors(struct draft *d, struct svc_port *p, size_t entry)
         enum plug_https https = plug_site_https(d->app, entry);
         wish.prefers_https = https == PLUG_HTTPS_REDIRECT ||
                              (https == PLUG_HTTPS_AUTO && wish.credentials != NULL);
+        wish.wants_https = plug_auth_http_of(d->app, entry) == PLUG_AUTH_NEVER_HTTP;
         wish.strips_path = plug_site_get(d->app, entry, "stripPath") != NULL;
         add_door(d, p, &wish);
     }
@@ -368,7 +369,7 @@ static void apply_switches(struct draft *d, size_t index, const struct plug_lb_p
     bool has_route = false;
     for (size_t k = 0; p != NULL && k < p->door_count; k++) {
         if (p->doors[k].kind == SVC_ROUTE) {
-            p->doors[k].wants_https = lb->wants_https;
+            p->doors[k].wants_https |= lb->wants_https;
             has_route = true;
         }
     }

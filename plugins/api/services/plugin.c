@@ -446,6 +446,12 @@ static void each_gateway(void *instance, const char *name, plug_gateway_cb cb, v
     }
 }
 
+static enum plug_site_tls tls_of_site(void *instance, const char *name)
+{
+    const struct svl_leader *l = &((const struct services *)instance)->leader;
+    return svl_sites_tls_of(&l->catalog, l->feed, name);
+}
+
 static int open_key(void *instance,
                     const char *agent_id,
                     const char *name,
@@ -633,7 +639,7 @@ static const struct mu_network_host_calls engine_host_calls = {
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
 static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
-                                                        each_gateway};
+                                                        each_gateway, tls_of_site};
 static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
 static const struct mu_visitor_calls visitor_calls = {sizeof(visitor_calls),
                                                       is_visitor_pass};

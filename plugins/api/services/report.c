@@ -15,6 +15,7 @@
 #include "lost_gateway.h"
 #include "rights/viewer.h"
 #include "services/traffic/names.h"
+#include "sites.h"
 #include "views/problem_keys.h"
 #include "withdrawal.h"
 
@@ -1031,6 +1032,13 @@ void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *r
         plug_viewer_init_person(&r.viewer, l->host, l->core, reader->principal);
     }
     tell_of_primaries(&r);
+    mu_map_foreach (e, &l->catalog.apps) {
+        const struct svl_app *a = e->value;
+        if (a->def != NULL && a->def->exposed_options.count > 0 && !a->is_deleted &&
+            sees_app(&r, a)) {
+            svl_sites_tell_of_passwords(&l->catalog, l->feed, a->def, reader);
+        }
+    }
     visit_hosts(&r, tell_of_host);
     select_services(&r, NULL);
     for (size_t i = 0; i < r.ids.count; i++) {

@@ -7,7 +7,9 @@
 #include "apps.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/console.h"
+#include "views/problem_keys.h"
 
 struct site_reader {
     struct svl_catalog *c;
@@ -175,6 +177,65 @@ void svl_sites_each_gateway(const struct svl_catalog *c,
             g.why_not = s->obstacle != NULL ? s->obstacle : g.why_not;
         }
         cb(arg, &g);
+    }
+}
+
+static bool has_certificate(const struct svl_catalog *c, const char *name)
+{
+    const struct svc_node *n = svc_table_get_site(&c->table, name);
+    return n != NULL && (n->version != NULL || n->is_everywhere);
+}
+
+enum plug_site_tls
+svl_sites_tls_of(const struct svl_catalog *c, const struct svl_feed *f, const char *name)
+{
+    mu_auto_free char *wildcard = plug_format("*%s", name + strcspn(name, "."));
+    if (has_certificate(c, name) || has_certificate(c, wildcard)) {
+        return PLUG_TLS_CERTIFICATE;
+    }
+    if (f == NULL) {
+        return PLUG_TLS_NO_GATEWAY;
+    }
+    /* Soon after an election, the gateways may be serving without a feed. */
+    bool has_gateway = !has_heard_all(c, f);
+    mu_map_foreach (e, svl_feed_peers(f)) {
+        const struct svl_peer *p = e->value;
+        if (p->is_gateway && p->has_own_tls) {
+            return PLUG_TLS_POSSIBLE;
+        }
+        has_gateway |= p->is_gateway;
+    }
+    return has_gateway ? PLUG_TLS_NONE : PLUG_TLS_NO_GATEWAY;
+}
+
+void svl_sites_tell_of_passwords(const struct svl_catalog *c,
+                                 const struct svl_feed *f,
+                                 const struct mu_app *app,
+                                 const struct mu_problem_reader *reader)
+{
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        const char *host = app->exposed[i].host;
+        enum plug_auth_http http = plug_auth_http_of(app, i);
+        if (http == PLUG_AUTH_NO_RULE) {
+            continue;
+        }
+        enum plug_site_tls tls = svl_sites_tls_of(c, f, host);
+        /* The extension `certificates` reports the names that it looks after. */
+        bool is_unreachable = http == PLUG_AUTH_NEVER_HTTP && tls == PLUG_TLS_NONE &&
+                              svc_table_get_site(&c->table, host) == NULL;
+        bool is_exposed = http == PLUG_AUTH_OLD_ENTRY && tls != PLUG_TLS_CERTIFICATE;
+        if (!is_unreachable && !is_exposed) {
+            continue;
+        }
+        mu_auto_free char *key = plug_format(PLUG_KEY_ADVICE "password/%s", host);
+        mu_auto_free char *text = plug_format(
+            "%s of %s %s. Give it a certificate with 'muster https enable', or write "
+            "'https: off' in its entry of 'expose'",
+            host, app->id,
+            is_exposed ? "accepts its password over plain HTTP until the service changes"
+                       : "has a password, so it needs HTTPS");
+        const struct mu_finding finding = {.key = key, .text = text, .app_id = app->id};
+        reader->tell(reader->arg, &finding, NULL);
     }
 }
 

@@ -569,6 +569,7 @@ static void start_hap(struct trf_duties *d)
         t->hello.https_port = s->https_port;
         t->hello.text = s->groups;
         t->hello.takes_sites = true;
+        t->hello.has_own_tls = s->edge.trusted != NULL || s->certificates_dir != NULL;
         t->hello.spares_ipv6 = d->spares_ipv6;
     }
 }

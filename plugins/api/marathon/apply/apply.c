@@ -5,6 +5,7 @@
 #include "apply/apply.h"
 
 #include "apply/codec_report.h"
+#include "apply/passwords.h"
 #include "apply/plan.h"
 #include "apps/applying/guards.h"
 #include "apps/compose_service.h"
@@ -205,6 +206,7 @@ static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
     mu_text_set(&p->trial_text, r->text);
     if (r->status == 0) {
         mrt_plan_settle(p, r);
+        mrt_passwords_check(p, c->rq.viewer.host, &c->notes);
         mrt_report_keep_hazards(p, &c->rq.viewer, r);
     } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
         const struct mrt_batch_app *a = find_refused(&p->batch, r);

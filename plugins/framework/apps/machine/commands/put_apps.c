@@ -6,6 +6,7 @@
 
 #include "apps/app_secrets.h"
 #include "apps/applying/manual.h"
+#include "apps/applying/old_passwords.h"
 #include "apps/compose/derive.h"
 #include "apps/secret_names.h"
 #include "base/alloc.h"
@@ -321,6 +322,7 @@ static int put_app(struct scheduler *s,
     }
     rc = rc == 0 ? settle_every_host(s, old, app, o) : rc;
     digests_choose(s, given, app);
+    plug_old_passwords_keep(old, app);
     app->image_choice = MU_IMAGE_KEEP;
     app->restores_ms = 0;
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
