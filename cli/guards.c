@@ -6,15 +6,10 @@
 #include "apps/applying/guards.h"
 #include "base/alloc.h"
 
-bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard)
+/* The value of `allow` for this option, or NULL if the leader has no such guard. */
+static const char *name_at_leader(enum cli_option o)
 {
-    return cli_has(args, guard) || cli_has(args, CLI_FORCE);
-}
-
-/* The value of `allow` for this option, or NULL if the user has not given such a flag. */
-static const char *given_guard(const struct cli_arguments *args, enum cli_option o)
-{
-    if (!cli_option_is_guard(o) || !cli_has(args, o)) {
+    if (!cli_option_is_guard(o)) {
         return NULL;
     }
     const char *name = cli_option_row(o)->name;
@@ -24,29 +19,42 @@ static const char *given_guard(const struct cli_arguments *args, enum cli_option
     return plug_guard_parse(name) != 0 ? name : NULL;
 }
 
+static bool protects_data(enum cli_option guard)
+{
+    const char *name = name_at_leader(guard);
+    if (name != NULL) {
+        return (plug_guard_parse(name) & PLUG_GUARDS_OF_FORCE) == 0;
+    }
+    return guard == GUARD_UNKNOWN_IMAGE || guard == GUARD_PROJECT_NAME ||
+           guard == GUARD_VOLUME_NAMES;
+}
+
+bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard)
+{
+    return cli_has(args, guard) || (cli_has(args, CLI_FORCE) && !protects_data(guard));
+}
+
 bool cli_skips_named_guard(const struct cli_arguments *args, const char *name)
 {
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        const char *given = given_guard(args, o);
-        if (given != NULL && strcmp(given, name) == 0) {
-            return true;
+        const char *own = name_at_leader(o);
+        if (own != NULL && strcmp(own, name) == 0) {
+            return cli_skips_guard(args, o);
         }
     }
-    return cli_has(args, CLI_FORCE);
+    return false;
 }
 
 json_t *cli_guards_encode(const struct cli_arguments *args)
 {
     json_auto_t *names = json_array();
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        const char *name = given_guard(args, o);
-        if (name != NULL) {
+        const char *name = name_at_leader(o);
+        if (name != NULL && cli_skips_guard(args, o)) {
             (void)json_array_append_new(names, json_string(name));
         }
     }
-    /* `force` includes all that `allow` can name. */
-    bool is_needed = json_array_size(names) > 0 && !cli_has(args, CLI_FORCE);
-    return is_needed ? json_incref(names) : NULL;
+    return json_array_size(names) > 0 ? json_incref(names) : NULL;
 }
 
 char *cli_guards_query(const struct cli_arguments *args)
@@ -63,11 +71,7 @@ char *cli_guards_query(const struct cli_arguments *args)
 
 char *cli_guards_marathon_query(const struct cli_arguments *args)
 {
-    if (cli_has(args, CLI_FORCE)) {
-        return mu_xstrdup("force=true");
-    }
     mu_auto_free char *allowed = cli_guards_query(args);
-    bool cancels = cli_has(args, GUARD_DEPLOYMENTS);
-    return mu_xasprintf("%s%s", cancels ? "force=true&keepGuards=true" : "force=false",
-                        allowed);
+    bool cancels = cli_skips_guard(args, GUARD_DEPLOYMENTS);
+    return mu_xasprintf("%s%s", cancels ? CLI_CANCELS : "force=false", allowed);
 }

@@ -1,6 +1,7 @@
 /* A guard refuses a risky change. Each guard has a flag that skips only that guard
- * (guards.inc), and --force skips all of them. The CLI checks some guards itself, and
- * passes the flags of the others to the leader (apps/applying/guards.h). */
+ * (guards.inc), and --force skips all that protect no data. The CLI checks some guards
+ * itself, and names the others to the leader (apps/applying/guards.h). The API's own
+ * `force` would skip every guard, so the CLI does not send it alone. */
 #ifndef MU_CLI_GUARDS_H
 #define MU_CLI_GUARDS_H
 
@@ -8,7 +9,12 @@
 
 #include "cli/arguments.h"
 
-/* True if the user has given the guard's flag, or --force. */
+/* The query with which a route below /v2 cancels deployments, and skips no other guard.
+ */
+#define CLI_CANCELS "force=true&keepGuards=true"
+
+/* True if the user has given the guard's flag, or --force and the guard protects no data.
+ */
 bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard);
 /* The same for the guard with this value of `allow`. */
 bool cli_skips_named_guard(const struct cli_arguments *args, const char *name);

@@ -24,10 +24,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_TIMEOUT] = {"timeout", 0, "TIME", CLI_DURATION,
                      "Stop waiting after this time, such as 30s or 5m. The operation "
                      "continues, and the exit status is 6."},
-    [CLI_FORCE] =
-        {"force", 0, NULL, CLI_NOTHING,
-         "Cancel running deployments that block the change, and skip the guards "
-         "against data loss and against two writers of the same data."},
+    [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
+                   "Cancel running deployments that block the change."},
     [CLI_FORCE_RUNS] =
         {"force", 0, NULL, CLI_NOTHING,
          "Stop the job's active runs, even if their hosts do not respond."},

@@ -9,7 +9,7 @@
 #define PROJECT_NAME_HELP                                                                \
     "For a Compose file: the project name. Default: the name that Compose would choose."
 #define FORCED_RESTORE_HELP                                                              \
-    "Restore even if this also replaces shared volumes, skips volumes of the backup, "   \
+    "Restore even if this skips volumes of the backup, "                                 \
     "leaves a bind mount on the old host, or separates a service from its shared "       \
     "volumes."
 
@@ -30,6 +30,7 @@ static const struct {
     {"deployment cancel", CLI_FORCE,
      "Leave the apps as they are, instead of rolling them back."},
     {"image push", CLI_FORCE, "The same as --allow-other-platform."},
+    {"secret set", CLI_FORCE, "Cancel running deployments that block the change."},
     {"app delete", CLI_FORCE, "Cancel running deployments that block the deletion."},
     {"task kill", CLI_FORCE,
      "With --scale: cancel running deployments that block the scaling."},
@@ -61,8 +62,9 @@ struct cli_option_row cli_option_row_for(const struct cli_command *command,
     struct cli_option_row row = *cli_option_row(option);
     if ((option == CLI_FORCE || option == VERB_FORCE) &&
         cli_option_is_in(GUARD_DATA_LOSS, command->options)) {
-        row.help = "Skip all guards below at once. This cancels running deployments, and "
-                   "can lose data. Prefer the flag that the error names.";
+        row.help =
+            "Cancel running deployments, and skip the guards below that protect no "
+            "data. Prefer the flag that the error names.";
     }
     for (size_t i = 0; i < MU_COUNT_OF(own_helps); i++) {
         if (own_helps[i].option == option &&

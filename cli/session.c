@@ -144,12 +144,8 @@ void cli_print_table(struct cli_session *s, struct cli_table *t)
     cli_table_release(t);
 }
 
-bool cli_confirm(struct cli_session *s, const char *question)
+static bool ask_question(struct cli_session *s, const char *question)
 {
-    if (isatty(STDIN_FILENO) != 1) {
-        cli_hint(s, "%s There is no terminal to ask on. Use --yes to confirm.", question);
-        return false;
-    }
     struct mu_buf text;
     mu_buf_init(&text, LINE_MAX_BYTES);
     cli_plain_append(&text, question);
@@ -161,6 +157,21 @@ bool cli_confirm(struct cli_session *s, const char *question)
     /* A terminal hands over a whole line, so one call is enough. */
     ssize_t n = read(STDIN_FILENO, answer, sizeof(answer));
     return n > 0 && (answer[0] == 'y' || answer[0] == 'Y');
+}
+
+bool cli_confirm(struct cli_session *s, const char *question)
+{
+    /* Nobody would see the question, or its reasons, in a redirected standard error. */
+    if (isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) {
+        cli_hint(s, "%s There is no terminal to ask on. Use --yes to confirm.", question);
+        return false;
+    }
+    return ask_question(s, question);
+}
+
+bool cli_confirm_if_interactive(struct cli_session *s, const char *question)
+{
+    return isatty(STDIN_FILENO) != 1 || ask_question(s, question);
 }
 
 /* ---- screens ---- */

@@ -96,8 +96,11 @@ void cli_write(struct cli_session *s, const char *data, size_t len);
 void cli_print_json(struct cli_session *s, json_t *json);
 void cli_print_table(struct cli_session *s, struct cli_table *t);
 
-/* Ask a question that is answered with y or n. If standard input is not a terminal, print
- * a hint about --yes, and return false. */
+/* Ask a question that is answered with y or n. If standard input or standard error is not
+ * a terminal, print a hint about --yes, and return false. */
 bool cli_confirm(struct cli_session *s, const char *question);
+/* The same, but true if standard input is not a terminal. This is only for a command
+ * whose own words state the effect, such as `volume delete`. */
+bool cli_confirm_if_interactive(struct cli_session *s, const char *question);
 
 #endif

@@ -149,10 +149,9 @@ char *cli_applying_target(const struct cli_applying *a,
 {
     struct cli_session *s = a->s;
     MU_AUTO_BUF(path, APPLY_PATH_MAX);
-    (void)mu_buf_printf(&path, "%s?dryRun=%s%s%s%s", route, is_dry ? "true" : "false",
+    (void)mu_buf_printf(&path, "%s?dryRun=%s%s%s", route, is_dry ? "true" : "false",
                         a->is_diff ? "&allWarnings=true" : "",
-                        cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
-                        cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
+                        cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "");
     mu_auto_free char *allowed = cli_guards_query(&s->args);
     (void)mu_buf_puts(&path, allowed);
     for (size_t i = 0; i < s->args.values.count; i++) {

@@ -85,9 +85,7 @@ int cli_holders_create(struct cli_applying *a)
     }
     json_auto_t *request = json_pack("{s:O}", "definitions", holders);
     mu_auto_free char *allowed = cli_guards_query(&s->args);
-    mu_auto_free char *path =
-        mu_xasprintf("/muster/apply?force=%s%s",
-                     cli_has(&s->args, CLI_FORCE) ? "true" : "false", allowed);
+    mu_auto_free char *path = mu_xasprintf("/muster/apply?force=false%s", allowed);
     int status = cli_applying_post(a, path, request, false);
     if (status == CLI_DONE && a->reply.status == 409) {
         return cli_applying_explain(a);

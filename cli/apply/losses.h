@@ -6,7 +6,7 @@
 #include "cli/translate/compose.h"
 
 /* Print the warnings, and return the exit status: `muster apply` fails if data would be
- * lost, unless it has --force. The diffs are the responses to the dry runs, and
+ * lost, unless it has the guard's flag. The diffs are the responses to the dry runs, and
  * `job_diff` may be NULL. */
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,

@@ -505,8 +505,7 @@ int cli_origins_confirm_additions(struct cli_applying *a)
     if (json_object_size(reasons) == 0 || json_equal(reasons, a->accepted)) {
         return CLI_DONE;
     }
-    bool asks = !confirms_origin(s) && !cli_has(&s->args, CLI_YES) &&
-                isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+    bool asks = !confirms_origin(s) && !cli_has(&s->args, CLI_YES);
     /* With --progress=quiet, the session holds its messages back. */
     int held_fd = s->err.fd;
     s->err.fd = asks ? STDERR_FILENO : held_fd;

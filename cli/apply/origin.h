@@ -16,7 +16,7 @@ json_t *cli_origins_describe(const struct cli_applying *a);
 /* Prints the reasons, and returns the exit status. `diff` only gets warnings. */
 int cli_origins_check(const struct cli_applying *a);
 /* Name what this machine would add to a deployed project: a value in place of a stored
- * variable, or an untracked override file. Asks on a terminal, and otherwise only warns.
+ * variable, or an untracked override file. Asks unless a flag has confirmed it.
  * Returns the exit status. */
 int cli_origins_confirm_additions(struct cli_applying *a);
 

@@ -514,7 +514,7 @@ int cli_app_delete(struct cli_session *s)
         mu_auto_free char *id = cli_app_id(s->args.words.v[i]);
         mu_strings_add(&ids, id);
     }
-    int status = cli_deletion_confirm(s, &ids);
+    int status = cli_deletion_confirm(s, &ids, true);
     status = status == CLI_DONE ? delete_apps(s, &ids) : status;
     mu_strings_release(&ids);
     return status;
@@ -685,9 +685,7 @@ static int deploy_old(struct cli_session *s,
     mu_auto_free char *version = cli_encode(cli_text(old, "version"));
     mu_auto_free char *allowed = cli_guards_query(&s->args);
     mu_auto_free char *query =
-        mu_xasprintf("%s%ssecretsOf=%s%s", forces ? "force=true&" : "",
-                     forces && !cli_has(&s->args, CLI_FORCE) ? "keepGuards=true&" : "",
-                     version, allowed);
+        mu_xasprintf("%ssecretsOf=%s%s", forces ? CLI_CANCELS "&" : "", version, allowed);
     strip(old);
     if (is_pod(old)) {
         (void)json_object_set(json_object_get(old, "scaling"), "instances", instances);

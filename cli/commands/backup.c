@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <muster/kind/api.h>
 #include <muster/time.h>
@@ -357,10 +356,11 @@ int cli_backup_restore_bytes(struct cli_session *s,
     if (status == CLI_DONE && !cli_has(&s->args, CLI_DRY_RUN)) {
         /* A script is not asked. Without --replace, it cannot replace any state. */
         bool is_confirmed =
-            cli_has(&s->args, CLI_YES) || isatty(STDIN_FILENO) != 1 ||
-            cli_confirm(s, cli_has(&s->args, CLI_REPLACE)
-                               ? "Replace all apps and settings of the cluster with it?"
-                               : "Restore it?");
+            cli_has(&s->args, CLI_YES) ||
+            cli_confirm_if_interactive(
+                s, cli_has(&s->args, CLI_REPLACE)
+                       ? "Replace all apps and settings of the cluster with it?"
+                       : "Restore it?");
         status = is_confirmed ? send_file(s, bytes) : CLI_FAILED;
         status = status == CLI_DONE ? wait_until_loaded(s) : status;
     }

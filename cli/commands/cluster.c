@@ -879,7 +879,7 @@ int cli_deployment_cancel(struct cli_session *s)
     if (!cli_has(&s->args, CLI_FORCE)) {
         find_new_apps(found, &new_apps);
     }
-    status = new_apps.count > 0 ? cli_deletion_confirm(s, &new_apps) : CLI_DONE;
+    status = new_apps.count > 0 ? cli_deletion_confirm(s, &new_apps, false) : CLI_DONE;
     if (status == CLI_DONE) {
         status = cancel(s, found != NULL ? cli_text(found, "id") : word, &new_apps);
     }

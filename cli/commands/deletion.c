@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
@@ -163,7 +162,9 @@ static int tell_facts(struct facts *f, const json_t *apps, const char *id)
     return status;
 }
 
-int cli_deletion_confirm(struct cli_session *s, const struct mu_strings *ids)
+int cli_deletion_confirm(struct cli_session *s,
+                         const struct mu_strings *ids,
+                         bool is_stated)
 {
     struct facts f = {.s = s, .ids = ids};
     struct cli_reply r;
@@ -181,14 +182,13 @@ int cli_deletion_confirm(struct cli_session *s, const struct mu_strings *ids)
         status = tell_facts(&f, apps, ids->v[i]);
     }
     cli_reply_release(&r);
-    if (status != CLI_DONE || !f.has_any || cli_has(&s->args, CLI_YES) ||
-        isatty(STDIN_FILENO) != 1) {
+    if (status != CLI_DONE || !f.has_any || cli_has(&s->args, CLI_YES)) {
         return status;
     }
     mu_auto_free char *question = ids->count == 1
                                       ? mu_xasprintf("Delete %s?", ids->v[0])
                                       : mu_xasprintf("Delete all %zu apps?", ids->count);
-    if (!cli_confirm(s, question)) {
+    if (!(is_stated ? cli_confirm_if_interactive : cli_confirm)(s, question)) {
         cli_hint(s, "Nothing was deleted.");
         return CLI_FAILED;
     }

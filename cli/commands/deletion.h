@@ -8,8 +8,11 @@
 struct cli_session;
 
 /* Print these facts about the absolute ids to standard error. If there are any, ask
- * whether to go on, unless standard input is no terminal or --yes is given. Returns the
- * exit status: CLI_DONE if the apps may be deleted. */
-int cli_deletion_confirm(struct cli_session *s, const struct mu_strings *ids);
+ * whether to go on, unless --yes is given. is_stated: the command's own words say that it
+ * deletes these apps, so a script is not asked. Returns the exit status: CLI_DONE if the
+ * apps may be deleted. */
+int cli_deletion_confirm(struct cli_session *s,
+                         const struct mu_strings *ids,
+                         bool is_stated);
 
 #endif

@@ -339,7 +339,7 @@ static int check_deadline(struct cli_session *s)
     return CLI_DONE;
 }
 
-/* Name the volumes that become unavailable, and return whether there are any. Kept
+/* Name the volumes that become unavailable, and return whether there may be any. Kept
  * volumes matter only if the node is removed. */
 static bool say_losses(struct cli_session *s, const char *id, bool is_removal)
 {
@@ -367,12 +367,14 @@ static bool say_losses(struct cli_session *s, const char *id, bool is_removal)
                 has_any |= !cli_has(&s->args, CLI_MOVE_VOLUMES);
             }
         }
+    } else if (is_removal) {
+        cli_hint(s, "The master does not list the volumes of this host.");
+        has_any = true;
     }
     cli_reply_release(&r);
     return has_any;
 }
 
-/* Scripts are not asked. */
 static bool is_confirmed(struct cli_session *s, const char *host, const char *question)
 {
     cli_hint(s,
@@ -381,8 +383,7 @@ static bool is_confirmed(struct cli_session *s, const char *host, const char *qu
              "them from another database instance, or restore a backup if there is one. "
              "'muster status' then shows the command.",
              host);
-    if (isatty(STDIN_FILENO) == 1 && !cli_has(&s->args, CLI_YES) &&
-        !cli_confirm(s, question)) {
+    if (!cli_has(&s->args, CLI_YES) && !cli_confirm(s, question)) {
         cli_error(s, "%s was not removed.", host);
         return false;
     }
@@ -435,9 +436,11 @@ static int await_death(struct cli_session *s, const json_t *node)
 static int remove_node(struct cli_session *s, const json_t *node)
 {
     const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
-    /* The host may have volumes that the master does not list. */
-    (void)say_losses(s, id, true);
-    if (!is_confirmed(s, host, "Is the host switched off for good?")) {
+    /* A person is always asked, because the host may have volumes that the master does
+     * not list. */
+    bool asks = say_losses(s, id, true) ||
+                (isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1);
+    if (asks && !is_confirmed(s, host, "Is the host switched off for good?")) {
         return CLI_FAILED;
     }
     int status = await_death(s, node);

@@ -219,6 +219,32 @@ static void say_what_is_set(struct cli_session *s, const json_t *answer)
     }
 }
 
+/* The route's `force` also skips the guards of data. The leader checks those before it
+ * looks for deployments, so --force first sends the value without it. */
+static int put_secret(struct cli_session *s,
+                      const char *name,
+                      const struct mu_buf *value,
+                      struct cli_reply *out)
+{
+    bool cancels = cli_has(&s->args, CLI_FORCE);
+    bool may_lose = cli_has(&s->args, GUARD_DATA_LOSS);
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/secrets/%s?dryRun=%s&newKey=%s", name,
+                     flag_text(s, CLI_DRY_RUN), flag_text(s, CLI_NEW_KEY));
+    if (!cancels || !may_lose) {
+        mu_auto_free char *unforced =
+            mu_xasprintf("%s%s", path, may_lose ? "&allowDataLoss=true" : "");
+        int status =
+            cli_send_bytes(s, "PUT", unforced, mu_buf_str(value), value->len, out);
+        if (status != CLI_DONE || out->status != 409 || !cancels) {
+            return status;
+        }
+        cli_reply_release(out);
+    }
+    mu_auto_free char *forced = mu_xasprintf("%s&force=true", path);
+    return cli_send_bytes(s, "PUT", forced, mu_buf_str(value), value->len, out);
+}
+
 int cli_secret_set(struct cli_session *s)
 {
     struct plug_secret_name name;
@@ -244,11 +270,8 @@ int cli_secret_set(struct cli_session *s)
         cli_error(s, "The value is empty. To store it anyway, add --exact.");
         return CLI_FAILED;
     }
-    mu_auto_free char *path = mu_xasprintf(
-        "/muster/secrets/%s?force=%s&dryRun=%s&newKey=%s", name.s,
-        flag_text(s, CLI_FORCE), flag_text(s, CLI_DRY_RUN), flag_text(s, CLI_NEW_KEY));
     struct cli_reply r;
-    status = cli_send_bytes(s, "PUT", path, mu_buf_str(&value), value.len, &r);
+    status = put_secret(s, name.s, &value, &r);
     bool is_good = status == CLI_DONE && cli_reply_is_good(&r);
     bool deploys =
         cli_text(r.json, "deploymentId")[0] != '\0' && !cli_has(&s->args, CLI_DRY_RUN);

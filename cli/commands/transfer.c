@@ -19,6 +19,7 @@
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/jobs/import.h"
 #include "cli/move/choice.h"
 #include "cli/move/move.h"
@@ -639,9 +640,9 @@ static int apply_pods(struct cli_session *s, const struct plan *p, const char *q
 
 static int apply(struct cli_session *s, struct plan *p, const struct source *from)
 {
+    mu_auto_free char *guards = cli_guards_marathon_query(&s->args);
     mu_auto_free char *query =
-        mu_xasprintf("force=%s%s", cli_has(&s->args, CLI_FORCE) ? "true" : "false",
-                     is_marathon(from) ? "" : "&" CLI_WHOLE);
+        mu_xasprintf("%s%s", guards, is_marathon(from) ? "" : "&" CLI_WHOLE);
     json_t *apps = json_deep_copy(p->create);
     size_t i;
     json_t *app;

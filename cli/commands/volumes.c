@@ -458,7 +458,7 @@ int cli_volume_delete(struct cli_session *s)
         if (!s->wants_json) {
             print_table(s, rows);
         }
-        if (!cli_confirm(s, "Destroy this data for good?")) {
+        if (!cli_confirm_if_interactive(s, "Destroy this data for good?")) {
             cli_error(s, "Nothing was deleted.");
             json_decref(rows);
             return CLI_FAILED;

@@ -53,7 +53,7 @@ VERB_FLAG(VERB_QUIET_PULL, "quiet-pull", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_QUIET_BUILD, "quiet-build", 0, NULL, CLI_NOTHING,
           "Do not print the progress of builds.")
 VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
-          "Skip all guards of the command, including those against data loss.")
+          "Skip the guards of the command that protect no data.")
 VERB_FLAG(VERB_VERBOSE, "verbose", 0, NULL, CLI_NOTHING,
           "Print app IDs, versions and generated fields. 'up' also prints its plan, the "
           "uploaded files and notes on the Compose file.")

@@ -2,7 +2,6 @@
 #include "cli/compose/import.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
@@ -398,8 +397,7 @@ static int confirm_replacements(struct importing *m, const json_t *secrets)
             replaces = true;
         }
     }
-    if (replaces && !verb_has(v, CLI_YES) && isatty(STDIN_FILENO) == 1 &&
-        !cli_confirm(v->s, "Import anyway?")) {
+    if (replaces && !verb_has(v, CLI_YES) && !cli_confirm(v->s, "Import anyway?")) {
         cli_error(v->s, "Nothing is stored.");
         return CLI_FAILED;
     }

@@ -1,8 +1,6 @@
 /* See stored.h. */
 #include "cli/compose/stored.h"
 
-#include <unistd.h>
-
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/commands/secrets.h"
@@ -54,8 +52,7 @@ static int confirm_removal(struct verb *v,
             is_used = true;
         }
     }
-    if (is_used && !verb_has(v, CLI_YES) && isatty(STDIN_FILENO) == 1 &&
-        !cli_confirm(v->s, "Remove anyway?")) {
+    if (is_used && !verb_has(v, CLI_YES) && !cli_confirm(v->s, "Remove anyway?")) {
         cli_error(v->s, "Nothing is removed.");
         return CLI_FAILED;
     }

@@ -17,6 +17,7 @@
 #include "cli/connection/connect.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/move/census.h"
 #include "cli/move/choice.h"
 #include "cli/output/status_line.h"
@@ -140,7 +141,7 @@ read_view(struct move *m, const struct cluster *c, struct app *a, struct view *o
     }
     out->lock = cli_census_lock(c->deployments, a->id, m->choice->moving);
     out->census.side.is_locked =
-        out->lock == CLI_LOCKED && !cli_has(&m->s->args, CLI_FORCE);
+        out->lock == CLI_LOCKED && !cli_skips_guard(&m->s->args, GUARD_DEPLOYMENTS);
     return status;
 }
 
@@ -168,8 +169,10 @@ static int scale(struct move *m,
     mu_auto_free char *id = cli_encode_app(a->id);
     /* Send force=true only if the poll has found a deployment. Otherwise the request
      * could cancel a deployment that another client has just started. */
-    mu_auto_free char *path = mu_xasprintf("/v2/%s%s%s", a->is_pod ? "pods" : "apps", id,
-                                           v->lock == CLI_UNLOCKED ? "" : "?force=true");
+    mu_auto_free char *allowed = cli_guards_query(&m->s->args);
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/%s%s?%s%s", a->is_pod ? "pods" : "apps", id,
+                     v->lock == CLI_UNLOCKED ? "force=false" : CLI_CANCELS, allowed);
     json_t *body = a->is_pod ? scaled_pod(v->answer, instances)
                              : json_pack("{s:I}", "instances", (json_int_t)instances);
     struct cli_reply r;

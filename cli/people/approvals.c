@@ -43,7 +43,7 @@ int cli_approval_add(struct cli_session *s)
     if (!json_is_true(json_object_get(row, "exists"))) {
         cli_hint(s, "Note: %s does not exist yet.", app);
     }
-    if (is_dry || (asks && !cli_confirm(s, "Approve it?"))) {
+    if (is_dry || (asks && !cli_confirm_if_interactive(s, "Approve it?"))) {
         cli_say(s, "Nothing is changed.");
         return is_dry ? CLI_DONE : CLI_FAILED;
     }

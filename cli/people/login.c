@@ -83,7 +83,7 @@ static bool is_trusted(struct cli_session *s, const char *digits)
         cli_error(s, "There is no terminal to ask on. Give the correct fingerprint in "
                      "--ca-sha256.");
     } else {
-        return cli_confirm(s, "Are they the same?");
+        return cli_confirm_if_interactive(s, "Are they the same?");
     }
     return false;
 }

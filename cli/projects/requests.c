@@ -318,7 +318,6 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
 {
     mu_auto_free char *path = project_path(id, "");
     struct project_order o = {.path = path, .body = order};
-    (void)json_object_set_new(order, "force", json_boolean(cli_has(&s->args, CLI_FORCE)));
     json_auto_t *allowed = cli_guards_encode(&s->args);
     (void)json_object_set(order, "allow", allowed); /* NULL adds nothing */
     cli_status_line_begin(&o.line, s, NULL);

@@ -31,7 +31,7 @@ int cli_project_act(struct cli_session *s,
                     const char *id,
                     const char *action,
                     const struct mu_strings *app_ids);
-/* The same for any body of the route, which gets `force`. */
+/* The same for any body of the route, which gets `allow`. */
 int cli_project_order(struct cli_session *s, const char *id, json_t *order);
 /* Fail if the user may not change a project with this id, whether or not it exists. */
 int cli_project_check_permission(struct cli_session *s, const char *id);

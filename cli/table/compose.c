@@ -256,6 +256,7 @@ const struct cli_command cli_area_compose[] = {
                             CLI_INSTEAD_OF,
                             CLI_EMPTY_REST,
                             CLI_FORCE_MOVE,
+                            GUARD_DATA_LOSS,
                             CLI_DETACH,
                             VERB_WAIT_TIMEOUT),
      VERB},

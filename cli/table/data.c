@@ -23,7 +23,8 @@ const struct cli_command cli_area_data[] = {
              "  muster secret set shop/db\n"
              "  openssl rand -hex 16 | muster secret set shop/db\n"
              "  muster secret set shop/tls.key server.key",
-     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_DRY_RUN, CLI_EXACT, CLI_NEW_KEY),
+     .options =
+         CLI_OPTIONS(CLI_DEPLOYS, CLI_DRY_RUN, CLI_EXACT, CLI_NEW_KEY, GUARD_DATA_LOSS),
      .least = 1,
      .most = 2,
      .first = CLI_SECRET,
@@ -119,6 +120,7 @@ const struct cli_command cli_area_data[] = {
                             CLI_AT_NODE,
                             CLI_FROM_BACKUP,
                             CLI_FORCE_MOVE,
+                            GUARD_DATA_LOSS,
                             CLI_EMPTY_REST,
                             OPERATES),
      .least = 1,
@@ -132,7 +134,7 @@ const struct cli_command cli_area_data[] = {
              "the last changes are copied. The old host keeps its copy for a while. If "
              "the app has several instances, select one by its volume id.\n\n"
              "  muster volume move shop/db --to=host-02",
-     .options = CLI_OPTIONS(OPERATES, CLI_TO_NODE, CLI_FORCE_MOVE),
+     .options = CLI_OPTIONS(OPERATES, CLI_TO_NODE, CLI_FORCE_MOVE, GUARD_DATA_LOSS),
      .least = 1,
      .most = 1,
      .first = CLI_APP,

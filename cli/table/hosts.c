@@ -109,8 +109,9 @@ const struct cli_command cli_area_hosts[] = {
      .summary = "remove a dead host from the cluster",
      .text = "Make sure that the host is switched off. Its instances start on other "
              "hosts, and those with persistent volumes start with empty volumes. An "
-             "instance with backups waits for 'muster volume restore' instead. In a "
-             "terminal, the command asks for confirmation. The host's credential is "
+             "instance with backups waits for 'muster volume restore' instead. The "
+             "command asks for confirmation, and a script needs --yes if the host has "
+             "volumes. The host's credential is "
              "revoked. To remove a host that still runs, use 'muster node drain --gone'.",
      .options = CLI_OPTIONS(CLI_YES, CLI_FORCE),
      .least = 1,

@@ -28,8 +28,8 @@ const struct cli_command cli_area_watching[] = {
      .arguments = "DEPLOYMENT|APP",
      .summary = "cancel a deployment, and roll back its changes",
      .text = "Apps that the deployment has created are deleted. If they have volumes, or "
-             "other apps depend on them, the command asks for confirmation in a "
-             "terminal. With --force, all apps stay as they are now.",
+             "other apps depend on them, the command asks for confirmation, and a "
+             "script needs --yes. With --force, all apps stay as they are now.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),
      .least = 1,
      .most = 1,

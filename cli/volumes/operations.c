@@ -389,6 +389,9 @@ int cli_volume_operate(struct cli_session *s)
         cli_is(order, "backup", "latest")) {
         status = follow_sources(s, &selection, orders);
     }
+    for (i = 0; status == CLI_DONE && i < json_array_size(orders); i++) {
+        status = cli_orders_check_retention(s, json_array_get(orders, i));
+    }
     return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
 }
 

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
 #include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -238,11 +240,12 @@ static bool takes_part(const struct order_plan *p, const char *owner)
         return false;
     }
     const char *other = cli_selection_other_volume(p->selection, owner);
-    if (other != NULL && cli_is(p->model, "kind", "restore") && !p->is_forced) {
+    if (other != NULL && cli_is(p->model, "kind", "restore") &&
+        !cli_has(&p->s->args, GUARD_DATA_LOSS)) {
         cli_hint(
             p->s,
             "Warning: The volumes of %s are left out, because their backup would also "
-            "replace '%s'. Name the project, or add --force.",
+            "replace '%s'. Name the project, or add --allow-data-loss.",
             owner, other);
         return false;
     }
@@ -304,6 +307,32 @@ static int plan_with_backups(const struct order_plan *p)
         return CLI_USAGE;
     }
     return status;
+}
+
+int cli_orders_check_retention(struct cli_session *s, const json_t *order)
+{
+    if (!json_is_true(json_object_get(order, "force")) ||
+        cli_has(&s->args, GUARD_DATA_LOSS)) {
+        return CLI_DONE;
+    }
+    mu_auto_free char *app = cli_encode(cli_text(order, "app"));
+    mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=%s", app);
+    /* The leader explains an unknown app when it gets the order. */
+    json_auto_t *list = cli_peek_json(s, path);
+    const char *instance = cli_text(order, "instance");
+    size_t i;
+    const json_t *row;
+    json_array_foreach (json_object_get(list, "volumes"), i, row) {
+        if (cli_volume_is_of_instance(row) && json_object_get(row, "notKept") != NULL &&
+            (instance[0] == '\0' || cli_is(row, "instance", instance))) {
+            cli_error(
+                s, "Nothing is changed, because %s would not keep the replaced data. %s",
+                cli_text(row, "host"), cli_text(row, "notKept"));
+            cli_hint(s, "To go on anyway, add --allow-data-loss.");
+            return CLI_CONFLICT;
+        }
+    }
+    return CLI_DONE;
 }
 
 int cli_orders_plan(struct cli_session *s,

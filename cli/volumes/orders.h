@@ -14,5 +14,8 @@ int cli_orders_plan(struct cli_session *s,
                     const struct cli_selection *selection,
                     json_t *model,
                     json_t *out);
+/* An order's `force` also lets the leader replace data that the host would not keep.
+ * Refuse that without --allow-data-loss. Returns the exit status. */
+int cli_orders_check_retention(struct cli_session *s, const json_t *order);
 
 #endif

@@ -10,6 +10,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "cli/volumes/orders.h"
 #include "cli/volumes/sources.h"
 
 /* Map each app below `from` that has a backup to the app with its name below `to`. */
@@ -76,7 +77,10 @@ begin_restore(struct cli_session *s, const char *from, const char *to, json_t *o
         cli_error(s, "The arguments are not valid UTF-8.");
         return CLI_USAGE;
     }
-    int status = cli_backups_ask(s, "POST", "/operations", order, &answer);
+    int status = cli_orders_check_retention(s, order);
+    if (status == CLI_DONE) {
+        status = cli_backups_ask(s, "POST", "/operations", order, &answer);
+    }
     (void)json_array_extend(out, json_object_get(answer, "operations")); /* or none */
     return status;
 }

@@ -199,10 +199,10 @@ def a_project_keeps_its_form():
         check("first applied without" in said and "db:6379" in said and "--network=private" in said, "the next one names the port and the flag", said)
         check("cannot move" in run("apply --network=private", 1) and not is_private("db"), "a project does not move to where it cannot run")
         run("diff --network=private", 7)
-        run("apply --network=private --force")
+        run("apply --network=private --force --allow-unknown-image")
         check(is_private("db") and "--network" not in run("diff"), "the flag is needed once")
         check("No host can tell" in run("apply --prune", 1, name="renamed"), "apply stops at a new image that nobody can describe")
-        run("apply --prune --force", name="renamed")
+        run("apply --prune --force --allow-unknown-image", name="renamed")
         check(is_private("renamed"), "a private project does not fall back")
         run("apply --network=bridge", name="renamed")
         check(not is_private("renamed") and "first applied without" in run("diff", name="renamed"), "the flag also leads back")
@@ -218,7 +218,8 @@ def a_harmful_default_ends_only_on_request():
     with tempfile.TemporaryDirectory() as scratch, Cluster(docker="", agent_flags=STARTS_NOTHING) as c:
         def apply(more, *flags, code=0):
             pathlib.Path(scratch, "compose.yaml").write_text(text % more)
-            done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=old", *flags, code=code)
+            done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--allow-unknown-image", "--detach", "--network=private", "-f", "compose.yaml",
+                          "--name=old", *flags, code=code)
             return done.stdout + done.stderr
 
         def stored():
@@ -246,7 +247,7 @@ def the_leader_keeps_no_removed_setting():
             web = {"image": "a", "scale": 0, "ports": ["8000:80"], "healthcheck": {"test": "true"}, "x-muster": own,
                    "depends_on": {"job": {"condition": "service_completed_successfully"}}}
             pathlib.Path(scratch, "compose.yaml").write_text(json.dumps({"services": {"web": web, "job": {"image": "a", **job}}}))
-            muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=shop")
+            muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--allow-unknown-image", "--detach", "--network=private", "-f", "compose.yaml", "--name=shop")
             both = c.get("/v2/apps/shop/web?embed=app.muster")["app"], c.get("/muster/jobs/shop.job")["definition"]
             return [{key: value for key, value in each.items() if key not in ("version", "versionInfo", "deployments")} for each in both]
 
@@ -429,14 +430,14 @@ def a_master_takes_each_project_and_its_conversion_alike():
                 for form in [], ["--network=private"]:
                     converted = muster(project, "convert", *form, *arguments).stdout
                     (folder / "converted.yaml").write_text(with_new_sizes(converted) if form else converted)
-                    muster(project, "apply", url, "--detach", "--force", *form, *arguments)
+                    muster(project, "apply", url, "--detach", "--force", "--allow-unknown-image", *form, *arguments)
                     muster(folder, "diff", url, "-f", "converted.yaml")
                     c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
             (folder / "first.yaml").write_text(Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx"))
             muster(folder, "diff", url, "-f", "first.yaml", "--name", "first", code=7)
             Page("apply.md").run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
-            said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")
+            said = muster(folder, "apply", url, "--detach", "--force", "--allow-unknown-image", "--network=private", "-f", "compose.yaml", "--name", "shop")
             (folder / "shop.yaml").write_text(with_new_sizes((folder / "shop.yaml").read_text()))
             muster(folder, "diff", url, "-f", "shop.yaml")
             (folder / "password.txt").write_text("hidden too")

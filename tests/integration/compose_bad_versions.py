@@ -88,8 +88,8 @@ def try_row(c, p, row):
     bad = site(p, row, "new", COMMANDS[row.kind])
     options = []
     if row.kind == "missing image":
-        # Without --force, the CLI refuses the file before the scheduler sees it.
-        bad["image"], options = "127.0.0.1:1/missing", ["--force"]
+        # Without these flags, the CLI refuses the file before the scheduler sees it.
+        bad["image"], options = "127.0.0.1:1/missing", ["--force", "--allow-unknown-image"]
     elif row.kind == "never listens":
         bad["x-muster"]["release"] = {"deadlineSeconds": 20}
     write(p, web=bad)

@@ -87,7 +87,7 @@ class Shop(Hosts):
 
     def apply(self, volumes, mounts=None, verb="apply", code=0, **more):
         put(self.dir, {"shop/compose.yaml": json.dumps({"services": {"web": wish(volumes, mounts or {}, **{"image": "busybox", "scale": 0, "network_mode": "none", **more})}})})
-        return self.run(verb, "-f", self.dir / "shop/compose.yaml", "--network=private", *["--force"] * (verb == "apply"), code=code)
+        return self.run(verb, "-f", self.dir / "shop/compose.yaml", "--network=private", *["--force", "--allow-unknown-image"] * (verb == "apply"), code=code)
 
     def volume(self, name):
         row = next(r for r in self.get("/muster/volumes")["volumes"] if r["path"].startswith(name) and r["state"] not in ("kept", "restoring"))

@@ -87,8 +87,9 @@ def an_unknown_name_is_not_guessed():
         p.volumes = {"pg": {"name": "own"}}
         p.refuses("write 'name: shop_v'", a=["pg:/data"])
         p.refuses("write 'name: shop_v'", renamed=["pg:/data"])
-        p.run("apply --force", a=["pg:/data"])
-        check({"containerPath": "/data", "hostPath": "pg", "mode": "RW"} in p.sent["a"]["container"]["volumes"], "--force starts empty", p.sent, p.said)
+        p.refuses("write 'name: shop_v'", "apply --force", a=["pg:/data"])
+        p.run("apply --rename-volumes", a=["pg:/data"])
+        check({"containerPath": "/data", "hostPath": "pg", "mode": "RW"} in p.sent["a"]["container"]["volumes"], "--rename-volumes starts empty", p.sent, p.said)
         p.volumes = {"v": None, "pg": {"name": "shop_v"}}
         p.refuses("belongs to the key 'v'", a=["pg:/data"])
         for key, name in ("pg", "shop_v"), ("v", "own"):

@@ -28,12 +28,12 @@ class Checkout:
         self.dir, self.file = C.dir / name, {"name": project, "services": services, **top}
         (self.dir / ".docker").mkdir(parents=True)
 
-    def muster(self, *words, status=0, given="", who="deployer", typed=None, **more):
+    def muster(self, *words, status=0, given="", who="deployer", typed=None, redirect="", **more):
         (self.dir / "compose.yaml").write_text(json.dumps(self.file, indent=1))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(self.dir), "DOCKER_CONFIG": "", **more}
         command = [os.path.abspath(cluster.MUSTER), *words]
         if typed is not None:
-            command, given = ["script", "-qec", shlex.join(command), "/dev/null"], typed
+            command, given = ["script", "-qec", shlex.join(command) + redirect, "/dev/null"], typed
         done = subprocess.run(command, env=env, cwd=self.dir, input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
         print("$ muster", *words, f"\n{done.stdout}", flush=True)
         check(done.returncode == status, f"{words} exits with {status}", done.returncode, done.stdout)
@@ -95,7 +95,7 @@ def a_pipeline_deploys_variables_that_it_never_sees():
     for project in "shop/site/pr-1", "shop":
         check("PW needs a value" in ci("-p", project, "up", "-d", status=1), f"{project} inherits nothing")
     check("must not contain" in ci("up", "-d", A="{{stored:PW}}", status=1), "a value from the shell cannot name a stored one")
-    laptop("variables", "rm", "OTHER")
+    laptop("variables", "rm", "--yes", "OTHER")
     check("OTHER" in ci("up", "-d", status=1), "a removed variable does not silently become its default")
     check_nothing_shows(MARK)
 
@@ -153,7 +153,8 @@ def imported_variables_take_the_place_of_their_file():
     check("/_" not in said and "MUSTER_VARIABLE" not in said, "no view has an internal name", said)
     ci.muster("secret", "delete", "shop/files/_variables/KEY", status=5)
     ci("variables", "rm", "KEY", typed="n\n", status=1)
-    ci("variables", "rm", "KEY", "PW", "OWN", "URL", "LATER")
+    check("--yes" in ci("variables", "rm", "KEY", status=1), "a script is refused")
+    ci("variables", "rm", "--yes", "KEY", "PW", "OWN", "URL", "LATER")
     check(not [row for row in C.get("/muster/secrets")["secrets"] if row["kind"] == "env_file" and "/files/" in row["name"]], "the records go with their variables")
 
 
@@ -175,7 +176,7 @@ def an_imported_variable_is_not_lost_in_silence():
     laptop("variables", "import", "new.env")
     (laptop.dir / "new.env").write_text("LEVEL=info\n")
     check("PW" not in laptop("up", "--wait"), "an import under the new name is the remedy")
-    laptop("variables", "rm", "PW")
+    laptop("variables", "rm", "--yes", "PW")
     check("new.env:PW was set" in laptop("up", "--wait", status=1), "a deploy misses it, although git tracks the file")
 
 
@@ -234,17 +235,21 @@ def a_laptop_changes_production_only_on_purpose():
     for name, text in (".env", "V=development"), ("compose.override.yaml", "services: {web: {environment: {DEBUG: '1'}}}"):
         (ci.dir / name).write_text(text)
         check("[y/N]" in ci("up", "--wait", typed="n\n", status=1), f"a terminal is asked about {name}")
+        check("--yes" in ci("--progress=quiet", "up", "--wait", status=1), f"a script is refused because of {name}")
+        check("--yes" in ci("up", "--wait", typed="y\n", redirect=" 2>errors || { cat errors; exit 1; }", status=1), "nobody is asked a hidden question")
         (ci.dir / name).unlink()
+    check("--yes" in ci.muster("apply", "-f", "compose.yaml", "--json", status=1, V="development"), "--json confirms nothing")
     (ci.dir / "local.env").write_text("NEW=a\nV=development\n")
     check("[y/N]" in ci("variables", "import", "local.env", typed="n\n", status=1), "an import asks too")
+    check("--yes" in ci("variables", "import", "local.env", status=1), "a script's import is refused")
     check(C.get("/muster/secrets")["secrets"] == before, "no secret has changed, and none is left over")
-    said = ci("variables", "import", "local.env")
-    check("used by web" in said and "V: replaced" in said and "NEW: stored" in said, "without a terminal, an import warns", said)
+    said = ci("variables", "import", "--yes", "local.env")
+    check("used by web" in said and "V: replaced" in said and "NEW: stored" in said, "with --yes, an import warns", said)
     check("[y/N]" not in ci("variables", "import", "local.env", typed=""), "an equal value needs no question")
     (ci.dir / "local.env").write_text(f"V={MARK}\n")
     ci("variables", "import", "--yes", "local.env", typed="")
     (ci.dir / name).write_text(text)
-    check(name in ci("up", "--wait"), "without a terminal, there is a warning")
+    check(name in ci("up", "--wait", "--yes"), "with --yes, there is a warning")
     (ci.dir / name).write_text(text.replace("1", "2"))
     ci("up", "--wait", typed="")
     ci.file["services"]["tool"] = service(depends_on=["web"], profiles=["tools"])

@@ -275,7 +275,8 @@ def apply_stops_before_a_loss():
         for line in "apply", "apply --network=private":
             p.refuses("data of /shop/a in /x", line, a={"volumes": ["/x"], "image": "new"})
             p.refuses("label=MESOS_TASK_ID=db.1", line, db={"image": "db2"})
-        check(p.run("apply --force", db={"image": "db2"}) == 0 and "destroys" in p.said, "--force goes on", p.said)
+        p.refuses("--allow-data-loss", "apply --force", db={"image": "db2"})
+        check(p.run("apply --allow-data-loss", db={"image": "db2"}) == 0 and "destroys" in p.said, "the guard's flag goes on", p.said)
         check(p.run("apply", db=wish([], {"/var/db": "temporary"}, image="db2"), safe={"image": "db2", "volumes": ["v:/var/db"]}) == 0, "nothing is lost", p.said)
     with project() as p:
         check(p.run("apply", a=["v:/v", "w:/w"]) == 0 and "shop_w" in p.said and "shop_v" not in p.said, "Docker's volume of this project is named", p.said)

@@ -76,6 +76,7 @@ class Project:
 
 def changes_of_instances(p, service, count):
     return [(f"app scale @/{service} {count}", None),
+            (f"app scale @/{service} {count} --force", None),
             (f"app set @/{service} instances={count}", None),
             (f"PUT /v2/apps/@/{service}", {"instances": count}),
             (f"PUT /v2/apps/@/{service}?force=true&keepGuards=true", {"instances": count}),
@@ -98,7 +99,8 @@ def anonymous_volumes_are_not_destroyed():
                 p.refuses("destroys the data", [("apply -f compose.yaml --name=@ --cancel-deployments --allow-shared-data", None),
                                                 ("compose -p @ restart --cancel-deployments", None),
                                                 ("POST /muster/apply?allow=cancel-deployments", {"definitions": [p.definition("db", env={})]})])
-                p.up("--force" if number else "--allow-data-loss")
+                p.refuses("destroys the data", [(f"{way} --force", None) for way in ("apply -f compose.yaml --name=@", "compose -p @ restart", "app restart @/db", "app set @/db cpus=0.2")])
+                p.up("--force --allow-data-loss" if number else "--allow-data-loss")
                 p.shell("db", "touch /data/order")
                 first = C.get(f"/v2/apps/{p.name}/db/versions")["versions"][-1]
                 p.refuses("destroys the data", [("compose -p @ up -d --force-recreate", None)])
@@ -106,11 +108,13 @@ def anonymous_volumes_are_not_destroyed():
                 p.refuses("destroys the data", [
                     ("apply -f compose.yaml --name=@", None), ("compose -p @ up -d", None), ("compose -p @ restart", None), ("compose -p @ stop", None),
                     ("app restart @/db", None), ("app set @/db env.A=b", None), ("app rollback @/db", None), ("app rollback @", None), ("secret set @/key", "two"),
+                    ("secret set @/key --force", "two"),
                     ("POST /v2/apps/@/db/restart", None), ("PUT /v2/apps/@/db", {"version": first}), ("PUT /v2/groups/@", {"scaleBy": 0}),
                     ("PUT /v2/groups/@", {"apps": [p.definition("db", env={})]}), ("POST /muster/apply", {"definitions": [p.definition("db", env={})]}),
                     *changes_of_instances(p, "db", 0)])
                 p.shell("db", "test -e /data/order")
                 p.do("compose -p @ rollback --allow-data-loss")
+                p.do("secret set @/key --allow-data-loss", "two")
                 p.do("compose -p @ down")
                 write("third", **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}})
                 p.up()
@@ -126,7 +130,7 @@ def shared_data(p):
     return {"volume": ("data:/data", {"data": {}}), "path": (f"{p.dir}/outside:/data", {}), "external": ("outside:/data", {"outside": {"external": True}})}
 
 
-def a_second_writer_needs_the_file_or_force():
+def a_second_writer_needs_the_file_or_a_flag():
     for who in USERS:
         for kind in "volume", *cluster.if_long("path", "external"):
             with Project(kind, who) as p:
@@ -151,7 +155,7 @@ def a_second_writer_needs_the_file_or_force():
                 p.refuses(f"muster compose -p {p.name} stop postgres", [*changes_of_instances(p, "db", 1), ("PUT /v2/apps/@/db", {"version": first})])
 
                 p.write({"db": writer, "postgres": writer, "reader": reader}, volumes=volumes)
-                for way in "compose -p @ up -d db", "compose -p @ stop db", "compose -p @ start db", "app scale @/db 2 --force":
+                for way in "compose -p @ up -d db", "compose -p @ stop db", "compose -p @ start db", "app scale @/db 2 --allow-shared-data":
                     p.do(way)
                 check(len(C.running(f"{p.name}/db")) == 2 and C.running(f"{p.name}/postgres"), "the sharing that the user has asked for runs")
                 for way in "compose -p @ up -d --scale db=1", "compose -p @ rollback":
@@ -245,7 +249,7 @@ def the_bridge_form_does_not_drop_a_volume():
         with Project("form", who) as p:
             p.write({"db": {"volumes": ["/data"]}})
             p.up("--network=bridge")
-            p.up("--network=private --force")
+            p.up("--network=private --allow-data-loss")
             p.refuses("no longer gets the volume", [("apply -f compose.yaml --name=@ --network=bridge", None), ("app rollback @/db", None), ("app rollback @", None)])
 
 
@@ -269,7 +273,7 @@ if __name__ == "__main__":
             wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
-                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
+                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_a_flag, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
                              a_path_is_guarded_when_more_changes,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings))
             except SystemExit as end:

@@ -44,6 +44,7 @@ def a_drain_waits_for_the_only_instance_of_a_database():
             t.expect("Remove the host after the drain?")
             t.type("n\n")
             t.expect("host-03 was not removed")
+        check("--yes" in user.error("node", "drain", "host-03", "--gone", "--json", code=1), "a script is refused")
         check(node(c)["status"] == "active", "the drain has not begun", node(c))
         with user.terminal("node", "drain", "host-03", columns=250) as t:
             t.expect("Instances that use these volumes cannot start on another host")
@@ -99,6 +100,8 @@ def a_dead_host_is_listed_and_removed_and_joins_again():
             t.expect("empty volumes")
             t.type("n\n")
             t.end(1)
+        for words in ("remove", "host-03", "--force"), ("drain", "host-03", "--gone"):
+            check("--yes" in user.error("node", *words, code=1) and node(c, "unreachable"), "a script is refused", words)
 
         text = PAGE.run("muster node remove", MUSTER_URL=user.env["MUSTER_URL"])
         check("unreachable" in text and "host-03 is removed" in text, "the host is listed, and removed", text)

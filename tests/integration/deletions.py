@@ -43,6 +43,11 @@ def a_terminal_is_asked_and_a_script_is_told():
         done = user.run("app", "delete", "shop/db")
         check(all(fact in done.stderr for fact in facts) and done.stderr.count("has the volume") == 1 and "volume" not in done.stdout, "a script gets the facts", done)
 
+        c.accepted("POST", "/v2/apps", {**SMALL, "id": "/big", "cpus": 1000})
+        create_idle(c, "/fan", dependencies=["/big"])
+        check("--yes" in user.error("deployment", "cancel", "big", code=1) and c.app("big"), "a script's cancellation does not delete an app that others need")
+        user.run("deployment", "cancel", "big", "--yes")
+
         create_database(c)
         with user.terminal("app", "delete", "--yes", "shop/db", "shop/web") as t:
             check(facts[0] in t.end() and facts[1] not in t.text, "--yes does not ask, and an app that goes too is no dependent app", t.text)

@@ -200,7 +200,7 @@ def a_renamed_service_keeps_its_data_and_host_name():
 def two_compose_names_share_no_project():
     apply("shop/my_app", {"web": IDLE})
     check("'shop_my_app'" in apply("shop/my-app", {"web": IDLE}, status=1), "the refusal names the other project")
-    for name, words, status in ("my-app", "down -v", 1), ("my_app", "ps", 0), ("my-app", "up -d --force", 0), ("my_app", "ps", 1), ("my-app", "down -v", 0):
+    for name, words, status in ("my-app", "down -v", 1), ("my_app", "ps", 0), ("my-app", "up -d --rename-project", 0), ("my_app", "ps", 1), ("my-app", "down -v", 0):
         muster("deployer", "compose", "-f", "compose.yaml", "-p", f"shop/{name}", *words.split(), status=status)
 
 

@@ -81,9 +81,10 @@ class Marathon:
         return (200, answers[path]) if path in answers else (404, {"message": "Not found"})
 
     def change(self, path, body):
-        if path not in ("/v2/apps/web", "/v2/apps/web?force=true") or list(body) != ["instances"]:
+        url = urllib.parse.urlsplit(path)
+        if url.path != "/v2/apps/web" or list(body) != ["instances"]:
             return 422, {"message": "Object is not valid"}
-        if self.deployment and "force" not in path:
+        if self.deployment and urllib.parse.parse_qs(url.query).get("force") != ["true"]:  # Marathon ignores unknown parameters
             return 409, {"message": "App is locked by one or more deployments.", "deployments": [{"id": "d1"}]}
         status = self.on_change("before")
         if status is None:

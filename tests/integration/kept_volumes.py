@@ -225,6 +225,7 @@ def a_deletion_warns_if_nothing_is_kept():
         deploy(c, app("/db", "old"), ["old"])
         row = c.get("/muster/apps/db")["volumes"][0]
         check(row["keptSeconds"] == 0 and "--volume_retention=0secs" in row["notKept"], "the app says that nothing would be kept", row)
+        check("--allow-data-loss" in muster(c, "volume", "restore", "db", "--backup=latest", "--force", code=5), "--force replaces no data that would not be kept")
         check("/db is destroyed for good" in muster(c, "app", "delete", "db"), "the deletion warns")
         first = c.ask("POST", "/v2/apps", app("/new", "new", healthChecks=NEVER_HEALTHY))[2]["deployments"][0]["id"]
         sees(c, "new", ["new"])

@@ -233,7 +233,7 @@ def the_commands_of_the_status_bring_the_data_back():
         c.processes[1].popen.send_signal(signal.SIGSTOP)
         line = wait(lambda: re.match(r"/shop/db is down.* last backup is \d+ (s|min) old.*", problems(c)), "the status has the age of the backup", every=0.3)[0]
         remove, restore = re.findall(r"'muster (.*?)'", line)
-        user.run(*remove.split(), "--force")
+        user.run(*remove.split(), "--force", "--yes")
         wait(lambda: re.match(f"/shop/db is down.* are lost.*{restore}", problems(c)), "the outage lasts until the restore", every=0.3)
         user.run(*restore.split())
         check(any(first in path.read_text() for path in cluster.paths(c.dir, "host2/volumes/roles/*/*/log")), "host2 has the data")

@@ -353,7 +353,8 @@ def a_removal_loses_no_relative_path_unasked():
         r.run("apply -f compose.yaml --network=private", 0)
         r.run("compose down --remove-project", 1, "the data in ./rows could be lost")
         has((counts(c), len(project(c)["volumes"])), ({"db": 1}, 2), "the refusal changes nothing")
-        shown = r.run("compose down --remove-project --force", 0, "written to ./rows goes with")
+        r.run("compose down --remove-project --force", 1, "--allow-data-loss")
+        shown = r.run("compose down --remove-project --allow-data-loss", 0, "written to ./rows goes with")
         has((shown.count("Docker Compose would keep"), project(c)), (1, None), "a named volume needs no such warning")
 
 

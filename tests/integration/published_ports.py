@@ -28,7 +28,7 @@ def take(stack, agent, kind, port):
 
 def apply_fails_only_if_no_gateway_opens_a_port(c):
     port = c.wait_leader().api
-    apply(c, [f"{port}:80"], "--force")  # no host can describe the image
+    apply(c, [f"{port}:80"], "--force", "--allow-unknown-image")  # no host can describe the image
     check(is_open(c.agents[1], port), "a gateway without a master opens the masters' port")
     with contextlib.ExitStack() as stack:
         for agent in c.agents:

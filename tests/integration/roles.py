@@ -251,7 +251,7 @@ def a_correction_does_not_lock_a_deployer_out():
         (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": {**service, "command": release}, "routed": {**service, "labels": ["traefik.enable=true"], **more}},
                                                     "configs": {"key": {"content": key}}}))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
-        done = subprocess.run([cluster.MUSTER, "apply", "-f", C.dir / "old.yaml", "--name=shop/old", "--network=private", "--force", "--detach"],
+        done = subprocess.run([cluster.MUSTER, "apply", "-f", C.dir / "old.yaml", "--name=shop/old", "--network=private", "--force", "--allow-unknown-image", "--detach"],
                               env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
         check(done.returncode == status, f"the {who}'s apply ends with {status}", done.stdout)
         return done.stdout

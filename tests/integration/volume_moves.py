@@ -280,7 +280,8 @@ def commands_take_projects_services_and_names():
         restores("shop:data --backup=latest", "data")
         restores(f"shop --backup={backup}", "logs media")
         restores("shop/web --backup=latest", "", code=5)
-        restores("shop/web --backup=latest --force", "logs media")
+        restores("shop/web --backup=latest --force", "", code=5)
+        restores("shop/web --backup=latest --allow-data-loss", "logs media")
         check("idle" not in c.run("volume", "backups"), "no volume is idle")
         for name in "db", "web":
             c.run("app", "scale", f"shop/{name}", "0")

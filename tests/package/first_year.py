@@ -267,7 +267,7 @@ def the_databases_host_dies(team):
         point_dns(team, [host for host in team.hosts if host is not dead])
         wait(lambda: re.search(rf"^{dead} +(?!active)\w", team.laptop.attempt("muster node list")[1], re.M), f"the list shows that {dead} is away", 180, every=2)
         check(enter(team.laptop, "muster status --details").count("is in use, and on") <= 1, "the image of the web app and the worker is not named twice")
-        enter(team.laptop, f"muster node remove {dead} --force")
+        enter(team.laptop, f"muster node remove {dead} --force --yes")
         enter(team.laptop, "muster volume restore shop/db --backup=latest")
 
 

@@ -216,7 +216,7 @@ def the_primarys_disk_is_lost(site):
     site.cut(dead, False)
     count = len(series(site)["backups"])
     wait(lambda: site.primary().name != dead.name, "the leader knows the next primary", every=0.5)
-    site.desk.run(f"muster volume backup shop/db; muster node remove {dead} --force")
+    site.desk.run(f"muster volume backup shop/db; muster node remove {dead} --force --yes")
     check(len(series(site)["backups"]) == count + 1, "the next primary continues the series", series(site))
     join("master", site.desk, new_host(dead.name), f"--replace={dead}")
     lost, = volumes(site, "waiting")

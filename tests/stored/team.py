@@ -109,7 +109,7 @@ def fill(folder, out):
         image = Image("shop/web", b"pushed").push(ask)
     (out / "compose.yaml").write_text(COMPOSE.format(image=image.name))
     # The agent has no Docker engine, so the services wait.
-    muster(secrets["admin"], "apply", "-f", out / "compose.yaml", "--network=private", "--force", "--detach")
+    muster(secrets["admin"], "apply", "-f", out / "compose.yaml", "--network=private", "--force", "--allow-unknown-image", "--detach")
     expect(200, API, "PUT", "/muster/secrets/shop/key", b"value", bearer(secrets["kept"]))
     # Nothing listens at the receiver's port, so the news of the failed release waits.
     accepted(API, "PUT", "/muster/alerts/receivers/team", {"kind": "webhook", "url": f"http://127.0.0.1:{RECEIVER_PORT}/sealed", "apps": "/watched"})

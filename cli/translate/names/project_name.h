@@ -11,7 +11,7 @@
 struct cli_session;
 
 /* Refuse `name` if the group's stored `apps` are those of another project, unless the
- * command has --force. Prints the error, and returns the exit status. */
+ * command has --rename-project. Prints the error, and returns the exit status. */
 int cmp_project_name_check(struct cli_session *s, const char *name, const json_t *apps);
 /* The same, but this function asks for the apps. */
 int cmp_project_name_ask(struct cli_session *s, const char *name, const char *group);

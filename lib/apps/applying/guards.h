@@ -17,7 +17,17 @@ enum plug_guard {
     PLUG_GUARD_SUBPROJECTS = 1 << 6,
     PLUG_GUARD_DOCKER_ONLY = 1 << 7,
     PLUG_GUARDS_ALL = (1 << 8) - 1,
+    /* The CLI's --force skips these. The others protect data. */
+    PLUG_GUARDS_OF_FORCE = PLUG_GUARD_DEPLOYMENTS | PLUG_GUARD_MANUAL_SETTINGS |
+                           PLUG_GUARD_JOB_RUNS | PLUG_GUARD_SUBPROJECTS |
+                           PLUG_GUARD_DOCKER_ONLY,
 };
+
+/* For the checks that have no name in `allow`, and protect no data. */
+static inline bool plug_guards_are_forced(uint32_t allowed)
+{
+    return (allowed & PLUG_GUARDS_OF_FORCE) == PLUG_GUARDS_OF_FORCE;
+}
 
 /* Returns 0 for an unknown name. */
 static inline uint32_t plug_guard_parse(const char *name)

@@ -7,6 +7,7 @@
 #include <muster/time.h>
 
 #include "answers.h"
+#include "apps/applying/guards.h"
 #include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "codec_variables.h"
@@ -168,7 +169,7 @@ struct change {
     const struct mu_http_request *req;
     struct plug_secret_name name;
     struct mu_buf sealed; /* empty: the value is the newest one */
-    bool is_deletion, force, dry_run, rolls, has_new_key, stages;
+    bool is_deletion, force, may_lose_data, dry_run, rolls, has_new_key, stages;
     bool is_trial; /* a dry run that finds out which apps a forced change would roll */
 };
 
@@ -321,6 +322,8 @@ static void submit_change(struct change *c)
         .ids = ids,
         .id_count = c->is_deletion ? 1 : 2,
         .force = c->force,
+        .accepted_hazards =
+            plug_guards_hazards(c->may_lose_data ? PLUG_GUARD_DATA_LOSS : 0),
         .create_only = !c->rolls,
         .dry_run = c->dry_run || c->is_trial,
         .client_ip = ip,
@@ -345,11 +348,9 @@ static struct change *begin_change(struct sec_routes *r,
     const struct {
         const char *name;
         bool *value;
-    } options[] = {{"force", &c.force},
-                   {"dryRun", &c.dry_run},
-                   {"roll", &c.rolls},
-                   {"stage", &c.stages},
-                   {"newKey", &c.has_new_key}};
+    } options[] = {{"force", &c.force},    {"allowDataLoss", &c.may_lose_data},
+                   {"dryRun", &c.dry_run}, {"roll", &c.rolls},
+                   {"stage", &c.stages},   {"newKey", &c.has_new_key}};
     size_t known = 0, given = req->query[0] != '\0';
     for (const char *at = strchr(req->query, '&'); at != NULL; at = strchr(at + 1, '&')) {
         given++;
@@ -366,10 +367,12 @@ static struct change *begin_change(struct sec_routes *r,
     if (!plug_secret_name(req->params[0], &c.name)) {
         plug_refuse(r->host, x, 400, PLUG_SECRET_NAME_RULE);
     } else if (known != given) {
-        plug_refuse(r->host, x, 400, "%s",
-                    c.is_deletion ? "The deletion of a secret takes no parameters."
-                                  : "The parameters are force, dryRun, roll and newKey, "
-                                    "and each is true or false.");
+        plug_refuse(
+            r->host, x, 400, "%s",
+            c.is_deletion
+                ? "The deletion of a secret takes no parameters."
+                : "The parameters are force, allowDataLoss, dryRun, roll and newKey, "
+                  "and each is true or false.");
     } else if (!may_for_change(&c, MU_ACTION_SET_SECRETS, c.name.s)) {
         plug_refuse(
             r->host, x, 403,

@@ -571,7 +571,7 @@ static void check_members(struct prj_operation *o)
                  rel_record_in(o->p, j->id, REL_WRITING_PHASES) != NULL;
     /* The rest of the last removal would go on with this user's permissions. */
     o->is_busy |= o->order.action == PRJ_DO_REMOVE && j->book.chore == PRJ_REMOVE_PART &&
-                  !o->order.forces && !o->order.is_dry;
+                  !plug_guards_are_forced(o->order.allowed) && !o->order.is_dry;
     for (size_t i = 0; !o->order.is_dry && i < j->book.members.count;
          i += 1 + j->book.members.count / ASKED_MAX) {
         o->is_busy = o->is_busy || prj_is_being_applied(o->p, j->book.members.v[i].id);

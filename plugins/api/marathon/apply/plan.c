@@ -229,7 +229,8 @@ static int choose_images(struct mrt_plan *p, const struct plug_viewer *v)
         }
         PLUG_AUTO_APP *stored = NULL;
         MU_AUTO_BUF(why, 4096);
-        const struct plug_image_question q = {v, p->forces, &why};
+        const struct plug_image_question q = {v, plug_guards_are_forced(p->allowed),
+                                              &why};
         int rc = mrt_find_app(v, given->app->id, &stored);
         rc = rc < 0 ? rc : projects->choose_app_image(instance, &q, given->app, stored);
         if (rc == MU_E_INVALID) {

@@ -25,7 +25,9 @@ const versionsUrl = ({ id, containers }: Target): string => (containers === unde
 export const versionUrl = (app: Target, version: string): string => `${versionsUrl(app)}/${encodeURIComponent(version)}?embed=app.muster`;
 
 export async function change(method: string, path: string, body?: unknown, force = false): Promise<Started> {
-  const url = force ? path + (path.includes("?") ? "&" : "?") + "force=true" : path;
+  // Below /v2, `force` alone would also skip the guards of data.
+  const query = path.startsWith("/v2/") ? "force=true&keepGuards=true" : "force=true";
+  const url = force ? path + (path.includes("?") ? "&" : "?") + query : path;
   let warnings: string[] = [];
   const answer = await send<Started>(method, url, body, (texts) => (warnings = texts));
   readAgain();
@@ -37,8 +39,7 @@ export const createApp = (app: Definition) => change("POST", isPod(app) ? "/v2/p
 /* The page knows Muster's own members, so a definition without them removes them. A definition
  * does not say which values of stored secrets it had, so `secretsOf` can name a version for that. */
 export function replaceApp(id: string, definition: Definition, force: boolean, secretsOf?: string): Promise<Started> {
-  // Here `force` only means to cancel a deployment.
-  const query = `keepMusterMembers=false&keepGuards=true${secretsOf === undefined ? "" : `&secretsOf=${encodeURIComponent(secretsOf)}`}`;
+  const query = `keepMusterMembers=false${secretsOf === undefined ? "" : `&secretsOf=${encodeURIComponent(secretsOf)}`}`;
   return change("PUT", isPod(definition) ? `/v2/pods${inUrl(id)}?${query}` : `/v2/apps${inUrl(id)}?partialUpdate=false&${query}`, definition, force);
 }
 

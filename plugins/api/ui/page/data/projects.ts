@@ -19,12 +19,14 @@ export function useProjectOfService(app?: AppPage): { project?: ProjectPage; isA
   return { project: data, isAwaited: path !== null && (data ?? error) === undefined };
 }
 
-/* `force` also lifts the guards of data. So unless the user has chosen it, it is used only after
- * these have passed, to see the plan although a deployment is in the way. */
+/* `force` also skips the guards of data, so only the user's own choice sets it. */
+const guardsOf = (isForced: boolean, cancels: boolean) => ({ force: isForced, allow: cancels ? ["cancel-deployments"] : undefined });
+
+/* The plan is shown although a deployment is in the way. */
 export function planOrder(id: string, order: ProjectOrder, isForced: boolean): Promise<ProjectPlan> {
-  const plan = (force: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, dryRun: true, force });
-  return plan(isForced).catch((error: Error) => (error instanceof Failed && error.deployments.length > 0 ? plan(true) : Promise.reject(error)));
+  const plan = (cancels: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, dryRun: true, ...guardsOf(isForced, cancels) });
+  return plan(false).catch((error: Error) => (error instanceof Failed && error.deployments.length > 0 ? plan(true) : Promise.reject(error)));
 }
 
 /* The leader refuses if the project has got another release since the plan. A restart must not deploy a moved tag. */
-export const giveOrder = (id: string, order: ProjectOrder, plan: ProjectPlan, force: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, keepImages: order.action === "restart" || undefined, force, expect: plan.newest || undefined }).finally(readAgain);
+export const giveOrder = (id: string, order: ProjectOrder, plan: ProjectPlan, isForced: boolean, cancels: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, keepImages: order.action === "restart" || undefined, ...guardsOf(isForced, cancels), expect: plan.newest || undefined }).finally(readAgain);

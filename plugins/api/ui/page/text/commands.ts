@@ -15,7 +15,7 @@ const FORCE = /--force\b|force=true/;
 /* A refusal without its advice to force the request, which no dialog offers. The first sentence has the cause, so it stays. */
 export const withoutForce = (message: string): string =>
   message
-    .replace(/ \(--force [^)]*\)|, or add --force/g, "")
+    .replace(/ \(--force [^)]*\)|, or add --force(?: --allow-data-loss)?/g, "")
     .replace(/[A-Z][^.]*(--allow-[a-z-]+)\./, "The CLI's option $1 overrides this.")
     .split(/\. /)
     .filter((part, n) => n === 0 || !FORCE.test(part))

@@ -66,7 +66,7 @@ static bool may_replace(const struct site_search *x)
     if (host != NULL && (host->all.abilities & MU_CAN_KEEP) == 0 && !x->in->force) {
         (void)mu_buf_printf(x->why,
                             "%s would not keep the replaced data. Give its agent a "
-                            "--volume_retention, or add --force.",
+                            "--volume_retention, or add --force --allow-data-loss.",
                             h->host);
         return false;
     }

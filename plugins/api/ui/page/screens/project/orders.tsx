@@ -39,9 +39,9 @@ export function OrderDialog({ id, order, onClose }: { id: string; order: Order; 
   const name = nameOf(order.services?.[0] ?? id);
   const isCompose = useContext(ShownProject)?.compose;
   const deletes = order.action === "delete";
-  const run = async (force: boolean) => {
+  const run = async (cancels: boolean) => {
     try {
-      if (plan !== undefined) await giveOrder(id, order, plan, force || isForced);
+      if (plan !== undefined) await giveOrder(id, order, plan, isForced, cancels);
     } catch (error) {
       const fresh = error instanceof Failed && error.status === 409 ? await planOrder(id, order, isForced) : plan;
       if (fresh?.newest === plan?.newest) throw error;
