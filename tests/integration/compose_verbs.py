@@ -87,6 +87,8 @@ def day(compose, enter, env):
     folder = HOST.dir / "shop"
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(DAILY / "shop", folder)
+    for words in ["init", "-q"], ["add", "compose.override.yaml"]:  # a script needs --yes to bring an untracked override file into a project
+        subprocess.run(["git", *words], cwd=folder, check=True)
     done = subprocess.run([DAILY / "day.sh"], cwd=folder, env={**os.environ, **env, "COMPOSE": compose, "ENTER": enter}, stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=None if os.environ.get("VERBOSE") else subprocess.PIPE, text=True, timeout=600, check=False)
     check(done.returncode == 0, f"the day ends with {compose}:\n{done.stdout}\n{done.stderr}")
