@@ -34,6 +34,7 @@ struct packing {
     json_t *layers, *keys, *suspects;
     int guessed;
     bool has_private; /* a path of the checkout's owner keeps its owner and mode */
+    bool has_private_root;
     struct cli_entries pieces; /* read ahead, in the order of packing */
     size_t next_piece;
 };
@@ -92,6 +93,7 @@ static void pack_entry(struct packing *p, const struct vf_entry *e)
     bool is_private = !is_given && is_closed_to_others(e) &&
                       !json_is_true(json_object_get(p->order, "opensAll"));
     p->has_private |= is_private;
+    p->has_private_root |= is_private && (is_root || e->path[0] == '\0');
     if (is_given || is_private) {
         order.uid = e->uid;
         order.gid = e->gid;
@@ -271,6 +273,7 @@ json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *orde
         p.scan.end.folder, "error", json_string_nocheck(p.scan.error));
     if (p.has_private) {
         (void)json_object_set_new(pack, "privateOwner", json_integer(p.project.st_uid));
+        (void)json_object_set_new(pack, "privateRoot", json_boolean(p.has_private_root));
         (void)json_object_set_new(pack, "order", json_deep_copy(order));
     }
     mu_buf_release(&p.layer);

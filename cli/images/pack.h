@@ -26,6 +26,7 @@ struct cli_scans;
  *   "ignored"       the first few of the outermost packed paths that git ignores
  *   "folder"        as in `order`
  *   "privateOwner", "order"  only with private paths: their user id, and `order`
+ *   "privateRoot"   whether the mount itself is such a path
  *   "error"         a sentence, if the pack is unusable */
 json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *order);
 /* Append a manifest for one mount of the pack. `points` has the paths below it that other

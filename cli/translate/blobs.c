@@ -180,7 +180,8 @@ const json_t *cmp_blobs_get(const struct cmp_copy_place *at)
 
 /* The value of this label is "ignored" of the mount's pack, as JSON. */
 #define IGNORED_LABEL "MUSTER_COMPOSE_IGNORED_"
-/* With this label, the mount's pack has private paths. */
+/* With this label, the mount's pack has private paths. Its value is "root" if the mount
+ * itself is one, as in a checkout with a strict umask. */
 #define PRIVATE_LABEL "MUSTER_COMPOSE_CLOSED_"
 
 static const char *blob_label(const struct cmp_copy_place *at, const char *prefix)
@@ -273,7 +274,9 @@ static bool runs_as_private_owner(const struct cmp_copy_place *at, const json_t 
 static const json_t *settle_private_paths(const struct cmp_copy_place *at,
                                           const struct cli_pack_use *use)
 {
-    if (stored_blob_label(at, PRIVATE_LABEL)[0] == '\0') {
+    const char *stored = stored_blob_label(at, PRIVATE_LABEL);
+    bool closes_root = json_is_true(json_object_get(use->pack, "privateRoot"));
+    if (stored[0] == '\0' || (closes_root && strcmp(stored, "root") != 0)) {
         const json_t *open = find_stored_open_pack(at, *use);
         if (open != NULL && (!cmp_rides_along(at->all, at->a, false) ||
                              cmp_files_must_wait(at->all, at->a))) {
@@ -287,7 +290,7 @@ static const json_t *settle_private_paths(const struct cmp_copy_place *at,
             cmp_kept_guard(at->all, at->a, CMP_KEPT_OPEN_COPY, at->target);
         }
     }
-    set_blob_label(at, PRIVATE_LABEL, "true");
+    set_blob_label(at, PRIVATE_LABEL, closes_root ? "root" : "true");
     return use->pack;
 }
 

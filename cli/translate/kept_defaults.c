@@ -292,11 +292,13 @@ void cmp_kept_guard(struct cmp_apps *all,
                              ? row->remedy
                              : mu_arena_printf(&all->r->arena, "give the service '%s'",
                                                with_subject(&s, line));
+    const char *loss = leaves_bridge(&s, row)
+                           ? "loses a default of bridge mode"
+                           : "loses a default of an earlier Muster version";
     const char *text = mu_arena_printf(
-        &all->r->arena, CLI_PLACE ": '%s' loses a default of %s. %s To prevent that, %s.",
+        &all->r->arena, CLI_PLACE ": '%s' %s. %s To prevent that, %s.",
         CLI_PLACE_OF(a->service->place), a->service->key,
-        leaves_bridge(&s, row) ? "bridge mode" : "an earlier Muster version",
-        with_subject(&s, row->harm), remedy);
+        row->remedy != NULL ? "changes" : loss, with_subject(&s, row->harm), remedy);
     /* The name of the file need not be UTF-8. */
     (void)json_object_set_new_nocheck(all->out->ending_defaults, text, json_true());
 }

@@ -161,6 +161,9 @@ def private_paths_stay_private():
         owner = {"volumes": SITE, "user": "1234:1234"}
         check("lock the service out" not in p.release(web=owner) and files(p.apps["web"]) != opened, "the files' owner cannot be locked out", p.said)
         check("lock the service out" not in p.release(web=changed), "the guard applies only once", p.said)
+        (p.folder / "site").chmod(0o700)
+        p.refuses("may lock the service out", "apply", web=changed)
+        (p.folder / "site").chmod(0o755)
         (p.folder / "site/admin").chmod(0o755)
         p.release(web=changed)
         check(files(p.apps["web"]) == opened, "a path that is opened again changes the mount at once", p.apps)

@@ -58,6 +58,8 @@ ROWS = [
     (expose({"public": 81}), {}, OLD, "Warning: Everybody can reach it at the port 81"),
     (expose(SITE), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
     (expose({**SITE, **LEAKED}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
+    (expose({**SITE, **LOCKED}), expose({**SITE, **LOCKED, "https": "off"}), NEW, "protects the app: expose[0].https"),
+    (expose({**SITE, **LOCKED, "https": "off"}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].https"),
     (expose(SITE), expose(SITE, {**SITE, "path": "/admin", **LOCKED}), NEW, "protects the app: expose"),
     (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose"),
     (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}, {"public": 81}), NEW, "protects the app: expose"),

@@ -196,27 +196,41 @@ static const struct mu_exposed *entry_renamed(const struct mu_app *present,
 
 /* ---- expose ---- */
 
-/* The present password also replaces an old one, which may have leaked. */
-static void
-keep_password(struct mu_app *next, const struct mu_exposed *e, const char *auth)
+static enum plug_https https_of(const struct mu_app *app, const struct mu_exposed *e)
 {
-    if (auth != NULL && e->host != NULL) {
-        set_option(next, e, "basicAuth", auth);
+    return plug_site_https(app, (size_t)(e - app->exposed));
+}
+
+/* Give e the password of the entry p of `present`, if it has one. p may be NULL. The
+ * present password also replaces an old one, which may have leaked. */
+static void keep_password(struct mu_app *next,
+                          const struct mu_exposed *e,
+                          const struct mu_app *present,
+                          const struct mu_exposed *p)
+{
+    const char *auth = option_of(present, p, "basicAuth");
+    if (auth == NULL || e->host == NULL) {
+        return;
+    }
+    set_option(next, e, "basicAuth", auth);
+    /* A password goes together with the choice of whether plain HTTP may carry it. */
+    if (https_of(present, p) == PLUG_HTTPS_OFF || https_of(next, e) == PLUG_HTTPS_OFF) {
+        set_option(next, e, "https", option_of(present, p, "https"));
     }
 }
 
-/* The password that `present` has for a whole domain at the container port of the entry e
- * of `old`, or NULL. */
-static const char *password_of_port(const struct mu_app *present,
-                                    const struct mu_app *old,
-                                    const struct mu_exposed *e)
+/* The entry of `present` that has a password for a whole domain at the container port of
+ * the entry e of `old`, or NULL. */
+static const struct mu_exposed *password_of_port(const struct mu_app *present,
+                                                 const struct mu_app *old,
+                                                 const struct mu_exposed *e)
 {
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
         const char *auth = option_of(present, p, "basicAuth");
         if (auth != NULL && (p->path == NULL || strcmp(p->path, "/") == 0) &&
             plug_exposed_port(old, p) == plug_exposed_port(old, e)) {
-            return auth;
+            return p;
         }
     }
     return NULL;
@@ -235,9 +249,8 @@ static void keep_guards(struct mu_app *next,
     if (!has_capitals && allowed_widens(allowed, option_of(next, e, "allowFrom"))) {
         set_option(next, e, "allowFrom", allowed);
     }
-    keep_password(next, e, option_of(present, p, "basicAuth"));
-    if (p != NULL && e->host != NULL &&
-        plug_site_https(present, (size_t)(p - present->exposed)) == PLUG_HTTPS_REDIRECT) {
+    keep_password(next, e, present, p);
+    if (p != NULL && e->host != NULL && https_of(present, p) == PLUG_HTTPS_REDIRECT) {
         set_option(next, e, "https", option_of(present, p, "https"));
     }
 }
@@ -256,7 +269,7 @@ keep_entries(struct mu_app *next, const struct mu_app *old, const struct mu_app 
         }
         /* A domain that returns must not be a way around the password. */
         if (of_route == NULL) {
-            keep_password(next, e, password_of_port(present, old, e));
+            keep_password(next, e, present, password_of_port(present, old, e));
         }
         keep_guards(next, e, present, of_port);
         keep_guards(next, e, present, of_route);

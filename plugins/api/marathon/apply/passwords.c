@@ -8,8 +8,8 @@
 
 #define WAYS_ON                                                                          \
     "If the site has no HTTPS, write 'https: off' in this entry. If a trusted proxy or " \
-    "a "                                                                                 \
-    "gateway's certificate file ends TLS, write 'https: redirect'. Otherwise get a "     \
+    "a gateway's certificate file ends TLS, upgrade the gateways, and write "            \
+    "'https: redirect'. Otherwise get a "                                                \
     "certificate with 'muster https enable'."
 
 /* The index of the stored entry that serves the route of e, or -1. */
@@ -35,11 +35,14 @@ static enum site_risk
 judge_site(const struct mrt_item *item, size_t entry, enum plug_site_tls tls)
 {
     bool redirects = plug_site_https(item->settled, entry) == PLUG_HTTPS_REDIRECT;
-    if (tls == PLUG_TLS_CERTIFICATE || tls == PLUG_TLS_NO_GATEWAY ||
+    int former = find_former_entry(item->stored, &item->settled->exposed[entry]);
+    /* A gateway keeps serving while its agent is away, as during an upgrade. */
+    bool was_old = former >= 0 &&
+                   plug_auth_http_of(item->stored, (size_t)former) == PLUG_AUTH_OLD_ENTRY;
+    if (tls == PLUG_TLS_CERTIFICATE || (tls == PLUG_TLS_NO_GATEWAY && !was_old) ||
         (tls == PLUG_TLS_POSSIBLE && redirects)) {
         return SITE_IS_SAFE;
     }
-    int former = find_former_entry(item->stored, &item->settled->exposed[entry]);
     /* A user who changes `https` has chosen HTTPS. After `https: off`, the order of a
      * certificate begins only with this deploy. */
     bool is_surprise =

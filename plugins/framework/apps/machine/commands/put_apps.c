@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_confinement.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/manual.h"
 #include "apps/applying/old_passwords.h"
@@ -32,6 +33,13 @@
 #include "machine/releases/runs.h"
 #include "machine/secrets/pins.h"
 
+/* A deployer's new image under the same tag is a change too. */
+static bool keeps_exemption(const struct mu_app *old, const struct mu_app *app)
+{
+    return plug_app_needs_confinement(app) ? app_same_task(old, app)
+                                           : app_same_task_by_tag(old, app);
+}
+
 /* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
  * a new app. */
 static void stamp(struct mu_app *app, const struct mu_app *old, int64_t now)
@@ -40,7 +48,7 @@ static void stamp(struct mu_app *app, const struct mu_app *old, int64_t now)
     app->last_scaling_ms = now;
     app->last_config_ms = now;
     app->may_run_unconfined =
-        old != NULL && old->may_run_unconfined && app_same_task_by_tag(old, app);
+        old != NULL && old->may_run_unconfined && keeps_exemption(old, app);
     /* Clients consider a task outdated if it is older than last_config_ms. So keep
      * last_config_ms if the running tasks need not be replaced. */
     if (old != NULL && app_same_task(old, app)) {
