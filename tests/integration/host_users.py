@@ -129,7 +129,7 @@ def plain_cluster(*agent_flags):
 
 
 def a_task_without_an_image_reaches_only_its_own_files():
-    with plain_cluster() as c:
+    with plain_cluster("--gc_delay=1secs") as c:
         start_three(c, "")
         check_private(c, "volumes/roles", "/stdout")
         others = " ".join(f"'{path}'" for path in marked_files(c.dir / "agent"))
@@ -138,13 +138,20 @@ def a_task_without_an_image_reaches_only_its_own_files():
         check_counting(c, "second")
         check(c.read_sandbox(c.wait_running("second", 1)[0]["id"], "found") == "", "another task of the same user reads nothing")
         wait(lambda: c.app("second")["tasksHealthy"] == 1, "a health check reaches the sandbox too")
+        c.accepted("DELETE", "/v2/apps/second?force=true")
+        wait(lambda: not cluster.paths(c.dir, "agent/slaves/*/frameworks/*/executors/second*"), "the task leaves no directory")
 
 
 def without_namespaces_only_the_user_of_a_task_gets_in():
-    with plain_cluster("--launcher=posix") as c:
+    c = plain_cluster("--launcher=posix")
+    c.processes[1].start = lambda: upgrade_kit.run(c.processes[1], upgrade_kit.OLD)
+    with c:
+        start(c, "old", user="41002:41002")
+        check_counting(c, "old")
+        upgrade_kit.run(c.processes[1], NEW)
         start(c, "worker", user=f"{WORKER}:{WORKER}")
         start(c, "root")
-        check_counting(c, "worker", "root")
+        check_counting(c, "worker", "root", "old")
         check_private(c, "volumes/roles", "/stdout")
         check([path for path in read_by(WORKER, marked_files(c.dir / "agent/slaves")) if "/executors/worker" not in path] == [], "it reads no other sandbox")
 

@@ -202,8 +202,8 @@ static void remove_directory(void *arg)
     int rc = nat_state_remove(c->state_dir);
     if (rc < 0) {
         c->cleaned.code = rc;
-        snprintf(c->cleaned.text, sizeof(c->cleaned.text), "remove '%s': %s",
-                 c->state_dir, mu_strerror(rc));
+        (void)snprintf(c->cleaned.text, sizeof(c->cleaned.text), "remove '%s': %s",
+                       c->state_dir, mu_strerror(rc));
     }
 }
 
@@ -264,7 +264,7 @@ static void cleanup_start(struct nat_container *c, const struct nat_effect *fx)
     int rc = spawn_cleaner(c, &err);
     if (rc < 0) {
         c->cleaned.code = rc;
-        snprintf(c->cleaned.text, sizeof(c->cleaned.text), "%s", err.text);
+        (void)snprintf(c->cleaned.text, sizeof(c->cleaned.text), "%s", err.text);
         plug_jobs_later(&n->jobs, report_cleaned, c);
         return;
     }
