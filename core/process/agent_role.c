@@ -36,8 +36,8 @@ void agent_role_set_leader(void *arg, const struct mu_member *leader)
                                                leader->hostname, leader->ip)) {
         return;
     }
-    rt_host_note_master_port(r->runtime->services, leader->port);
-    rt_host_note_master_port(r->runtime->services, leader->app_port);
+    rt_host_note_master_port(r->runtime->services, (uint16_t)leader->port);
+    rt_host_note_master_port(r->runtime->services, (uint16_t)leader->app_port);
     if (r->drivers.agent == NULL) {
         return;
     }

@@ -144,6 +144,7 @@ def an_agent_that_is_not_root_gets_only_what_it_can_enforce():
     c.dir.chmod(0o755)
     give(c.dir / "agent")
     c.processes[1].prefix = AS_NOBODY
+    c.processes[0].args.append("--open_cluster")  # nobody is not in the group muster
     with c:
         c.accepted("POST", "/v2/apps", {"id": "few", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000", "container": {**NATIVE, "linuxInfo": {"boundingCapabilities": []}}})
         wait(lambda: "linuxInfo: the agent on 127.0.0.1 does not run as root" in json.dumps(c.get("/v2/deployments?embed=waitingFor")), "the app waits, and says why")

@@ -123,8 +123,8 @@ def uids(c, name, count=1):
 @contextlib.contextmanager
 def ruled_cluster():
     with files(users="ops ops-secret\nbuilder builder-secret\nguest guest-secret\n", acls=json.dumps(ACLS)) as f, signed_in("ops", "ops-secret"):
-        c = Cluster(two_processes=True, flags=[f"--credentials={f['users']}", f"--acls={f['acls']}", "--authenticate_http_readonly", "--authenticate_http_readwrite", "--no-authenticate_agents",
-                                               "--mesos_user=nobody"])
+        c = Cluster(two_processes=True, flags=[f"--credentials={f['users']}", f"--acls={f['acls']}", "--authenticate_http_readonly", "--authenticate_http_readwrite",
+                                               "--no-authenticate_agents", "--mesos_user=nobody"])
         c.dir.chmod(0o755)
         (c.dir / "images").mkdir()
         c.processes[1].args.append(f"--docker_registry={c.dir}/images")

@@ -164,6 +164,7 @@ def a_command_gets_its_files(prefix, **more):
             archive.addfile(link)
     if prefix:
         give(c.dir / "agent")
+        c.processes[0].args.append("--open_cluster")  # nobody is not in the group muster
     c.processes[1].prefix = prefix
     c.processes[1].args.append(f"--secrets_dir={c.dir}/secrets")
     app = {"cpus": 0.1, "mem": 32, "backoffSeconds": 600, "uris": [str(c.dir / "links.tar")], "cmd": "bin/look conf/bytes own/key; exec sleep 1000", **more}
