@@ -63,12 +63,12 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     seen = container("shop/parts/web")
     labels = C.app("shop/parts/web")["labels"]
     check("container_name=blog-db" in said and "blog-db" not in labels.values(), "another group's name stays free", said, labels)
-    check(switches(seen) == [None, "true"], "the image's labels count by default", seen["Config"])
+    check(switches(seen) == ["false"] * 2, "Traefik skips the image's labels by default", seen["Config"])
     # `docker cp` looks the sources of the mounts up again, as a start does.
     shell("shop/parts/web", f"mv /all/a/b /all/a/c; ln -s {C.dir}/outside /all/a/b")
     stale = C.dir / "agent/volume_parts/stale"
     stale.mkdir(parents=True)
-    C.processes[1].args.append("--docker_guard_traefik")
+    C.processes[1].args.append("--no-docker_guard_traefik")
     restart(C.processes[1])
     wait(lambda: not stale.exists(), "a new agent removes unknown pins")
     call("docker", "cp", f"{seen['Id']}:/part/note", C.dir / "copy")
@@ -77,7 +77,7 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     wait(lambda: not list(stale.parent.iterdir()), "the pins end with the container")
     check(list(C.dir.glob("agent/volumes/**/a/c/note")), "the data stays")
     apply("shop/routed", {"web": {**SERVICE, "image": "routed", "network_mode": "none"}})
-    check(switches(container("shop/routed/web")) == ["false"] * 2, "with the flag, Traefik skips them")
+    check(switches(container("shop/routed/web")) == [None, "true"], "with the flag, they count")
 
 
 def an_engine_that_misses_the_pins_starts_nothing():

@@ -30,6 +30,7 @@ struct dkr_instance {
     bool guards_builds;  /* against the tasks of other groups */
     bool guards_host;    /* against links in volumes */
     bool guards_traefik; /* against the labels of images */
+    bool has_traefik_flag;
     struct plug_rlimits rlimits;
     uint64_t output_max; /* --max_sandbox_log_size; 0: no bound */
     /* Whether the engine's logs have a size limit by default. See engine_calls.c. */

@@ -83,9 +83,9 @@ static const struct mu_flag flags[] = {
     {.name = "docker_guard_traefik",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
-     .default_text = "false",
      .help = "Hide a container from Traefik if its Traefik labels come only from its "
-             "image, and not from its definition."},
+             "image, and not from its definition. Default: true in a cluster with "
+             "authentication."},
     {.name = "docker_self_test",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
@@ -201,7 +201,9 @@ static int dkr_create(const struct mu_host *host,
     in->rlimits = rlimits;
     in->guards_builds = !mu_flags_bool(values, "docker_share_builds");
     in->guards_host = !mu_flags_bool(values, "docker_trust_tasks");
-    in->guards_traefik = mu_flags_bool(values, "docker_guard_traefik");
+    in->has_traefik_flag = mu_flags_is_set(values, "docker_guard_traefik");
+    in->guards_traefik =
+        in->has_traefik_flag && mu_flags_bool(values, "docker_guard_traefik");
     in->limits_swap = mu_flags_bool(values, "cgroups_limit_swap");
     in->has_own_prefix = dkr_equal(prefix, DKR_OWN_PREFIX);
     in->enable_cfs = mu_flags_bool(values, "cgroups_enable_cfs");
@@ -239,6 +241,9 @@ static int dkr_start(void *instance, struct mu_error *err)
     (void)err;
     in->guards_builds = in->guards_builds && may_have_roles(in->host);
     in->guards_host = in->guards_host && may_have_roles(in->host);
+    if (!in->has_traefik_flag) {
+        in->guards_traefik = may_have_roles(in->host);
+    }
     /* The engine may be unavailable. That is not an error: the agent refuses Docker tasks
      * until the engine answers. */
     dkr_engine_start(in->engine);
