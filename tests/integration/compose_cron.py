@@ -119,6 +119,7 @@ def errors_name_the_line_and_the_key():
     head = "services:\n  a:\n    image: probe\n    expose: [80, 81]\n    x-muster:\n      "
     rows = [("expose:\n      - {host: a.test, port: 80}\n      - {host: Bad_, port: 81}", ":8:10: x-muster.expose[1].host: "),
             ("expose: [{host: a.test, port: 70000}]", ":6:31: x-muster.expose: 'port' must be"),
+            ("expose: [{host: a.test, port: 80}]\n    ports: ['7000-7099:7000-7099']", "Write the port's name"),
             ("release: {watchSecond: 1}", ":6:17: x-muster.release.watchSecond: "),
             ("shedule: '@daily'", ":6:7: x-muster.shedule: Unknown key. Did you mean 'schedule'?"),
             ("schedule: 61 * * * *", ":6:7: x-muster.schedule: "),

@@ -38,14 +38,13 @@ static void resolve_port_number(struct domain_ports *d, struct cmp_node *n, bool
     const struct cmp_port port = {.number = (unsigned)number, .is_udp = is_udp};
     const char *name = cmp_port_name(d->r, &port);
     bool is_declared = cmp_member(d->names, name) != NULL;
-    /* Released files rely on the index, so it wins. */
     if (number < d->index_count) {
         if (is_declared) {
-            cmp_warn(
-                d->r, n,
-                "x-muster.expose: 'port: %s' is an index, because the service has %zu "
-                "ports. For the port with that number, write 'port: %s'.",
-                n->text, d->index_count, name);
+            cmp_error(d->r, n,
+                      "x-muster.expose: 'port: %s' can be a port's number, or an index "
+                      "into the service's %zu ports. Write the port's name, as in "
+                      "'port: %s'.",
+                      n->text, d->index_count, name);
         }
         return;
     }
