@@ -1,6 +1,7 @@
 /* See origin.h. */
 #include "cli/apply/origin.h"
 
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -110,14 +111,22 @@ static bool git_lists(const struct origin_checkout *c, const char *const *argv)
     return output != NULL;
 }
 
+static bool git_ignores(const char *directory, const char *name)
+{
+    /* check-ignore refuses the option of CLI_GIT(). */
+    mu_auto_free char *output = cli_checkout_ask(
+        directory, (const char *const[]){"git", "check-ignore", "--", name, NULL});
+    return output != NULL;
+}
+
 static bool ask_if_deleted(const struct origin_checkout *c, const char *name)
 {
     mu_auto_free char *path = mu_xasprintf("%s/%s", c->root, name);
     /* A sparse checkout lacks files that git still has. An ignored file may have left git
-     * only to stay private. check-ignore refuses the option of CLI_GIT(). */
+     * only to stay private. */
     if (strncmp(name, "../", 3) == 0 || access(path, F_OK) == 0 ||
         git_lists(c, CLI_GIT("ls-files", "--", path)) ||
-        git_lists(c, (const char *const[]){"git", "check-ignore", "--", path, NULL})) {
+        git_ignores(c->root, path)) {
         return false;
     }
     /* Pipelines clone without history, so there the absence must be enough. */
@@ -375,6 +384,62 @@ static void check_one_origin(struct origin_check *k,
     mu_strings_release(&recorded.variables);
 }
 
+/* Such files come and go on a developer's machine, and no service needs them. */
+static bool is_by_product(const char *path)
+{
+    static const char *const patterns[] = {"*/__pycache__", "*.pyc", "*/.DS_Store",
+                                           "*.swp", "*~"};
+    for (size_t i = 0; i < MU_COUNT_OF(patterns); i++) {
+        if (fnmatch(patterns[i], path, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A fresh clone lacks ignored paths, although nobody has deleted them. An ignored
+ * directory that exists is this machine's own, and a build may have renamed its files.
+ * Without git, the reason for the absence is unknown. */
+static bool may_be_left_out(const char *directory, const char *name)
+{
+    mu_auto_free char *root =
+        cli_checkout_ask(directory, CLI_GIT("rev-parse", "--show-toplevel"));
+    /* Without the slash, git takes a missing path for a file. */
+    mu_auto_free char *as_directory = mu_xasprintf("%s/", name);
+    mu_auto_free char *real = realpath(directory, NULL);
+    return root == NULL || real == NULL ||
+           (git_ignores(directory, as_directory) &&
+            (strcmp(real, root) == 0 || !git_ignores(directory, real)));
+}
+
+static void check_missing_path(struct origin_check *k, const char *id, const char *path)
+{
+    mu_auto_free char *outermost = mu_xstrdup(path), *directory = NULL;
+    for (char *slash; (slash = strrchr(outermost, '/')) != NULL; *slash = '\0') {
+        free(directory);
+        directory = mu_xstrndup(outermost, (size_t)(slash - outermost) + 1);
+        if (access(directory, F_OK) == 0) {
+            break;
+        }
+    }
+    if (directory != NULL && !is_by_product(path) &&
+        may_be_left_out(directory, path + strlen(directory))) {
+        mu_auto_free char *name = name_in_checkout(&k->checkout, outermost);
+        add_origin_reason(
+            k, id, mu_xasprintf("the mounted path %s is missing in this checkout", name));
+    }
+}
+
+static bool has_missing_paths(const struct cmp_provenance *p)
+{
+    for (size_t i = 0; i < p->services.count; i++) {
+        if (p->services.v[i].missing_paths.count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int report_origin_reasons(struct cli_session *s, json_t *reasons, bool only_warns)
 {
     const char *reason;
@@ -394,7 +459,8 @@ static int report_origin_reasons(struct cli_session *s, json_t *reasons, bool on
 int cli_origins_check(const struct cli_applying *a)
 {
     const struct cli_stack *stack = &a->sources.stack;
-    if (confirms_origin(a->s) || json_object_size(a->origins) == 0) {
+    if (confirms_origin(a->s) ||
+        (json_object_size(a->origins) == 0 && !has_missing_paths(&stack->provenance))) {
         return CLI_DONE;
     }
     size_t i;
@@ -416,6 +482,9 @@ int cli_origins_check(const struct cli_applying *a)
             sources_with_id(stack, cli_text(row, "id"));
         if (would_change(a, row, service)) {
             check_one_origin(&k, cli_text(row, "id"), service);
+            for (size_t n = 0; n < service->missing_paths.count; n++) {
+                check_missing_path(&k, cli_text(row, "id"), service->missing_paths.v[n]);
+            }
         }
     }
     /* A one-off container is in no diff, but works on its service's data. */

@@ -33,6 +33,7 @@ struct cmp_app {
     MU_VEC(struct cmp_port) ports;     /* a number occurs once for each published port */
     struct cmp_node *aliases;          /* a map; the keys are further names */
     struct cmp_node *stored_variables; /* a map; the keys are their names */
+    struct cmp_node *missing_paths;    /* a map; see struct cmp_service_sources */
     const struct cmp_node *named_at;   /* where another service refers to this one */
     bool needs[CMP_SERVICES_MAX];      /* by the index of an app that must start first */
     const char *named_host;            /* of 'node.hostname =='; NULL: none */

@@ -218,25 +218,14 @@ static void label_ignored(const struct cmp_copy_place *at, const char *name)
     }
 }
 
-void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *local)
+void cmp_blobs_find_missing(const struct cmp_copy_place *at, const char *local)
 {
     size_t i;
     const json_t *path;
-    struct cmp_run *r = at->all->r;
-    json_auto_t *paths = at->a->is_left_out
-                             ? NULL
-                             : json_loads(stored_blob_label(at, IGNORED_LABEL), 0, NULL);
+    json_auto_t *paths = json_loads(stored_blob_label(at, IGNORED_LABEL), 0, NULL);
     json_array_foreach (paths, i, path) {
-        MU_AUTO_BUF(real, CMP_TEXT_MAX);
-        const char *name = json_string_value(path);
-        if (name != NULL &&
-            r->world->find(r->world->arg,
-                           mu_arena_printf(&r->arena, "%s/%s", local, name),
-                           &real) == 0) {
-            cmp_warn(r, at->entry,
-                     "The service loses %s/%s, because git ignores it and this checkout "
-                     "lacks it.",
-                     at->target, name);
+        if (json_is_string(path)) {
+            cmp_copies_note_if_missing(at, local, json_string_value(path));
         }
     }
 }

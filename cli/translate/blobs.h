@@ -36,7 +36,7 @@ void cmp_blobs_mark(struct cmp_apps *all, struct cmp_node *entry, json_t *pack);
 const json_t *cmp_blobs_get(const struct cmp_copy_place *at);
 /* The value of `blob` for a marked entry. A failure is an error. */
 const char *cmp_blobs_name(const struct cmp_copy_place *at);
-/* Warn if the stored blob has paths that git ignores, and the directory `local` lacks. */
-void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *local);
+/* Note the git-ignored paths of the stored blob that the directory `local` lacks. */
+void cmp_blobs_find_missing(const struct cmp_copy_place *at, const char *local);
 
 #endif

@@ -206,24 +206,44 @@ bool cmp_copies_look_secret(const struct cmp_node *file, const char *path)
            cli_has_key_suffix(path);
 }
 
-/* A pipeline's checkout lacks the keys that git ignores. */
-void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
-                                  const struct cmp_node *files)
+void cmp_copies_note_if_missing(const struct cmp_copy_place *at,
+                                const char *local,
+                                const char *name)
+{
+    struct cmp_run *r = at->all->r;
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    const char *path = cmp_absolute(r, mu_arena_printf(&r->arena, "%s/%s", local, name));
+    if (r->world->find(r->world->arg, path, &real) == 0) {
+        cmp_put_text(r, at->a->missing_paths, path, "");
+    }
+}
+
+/* Whether a mount, secret or config of the service hides this path of the directory. */
+static bool is_covered(const struct cmp_copy_place *at, const char *path)
+{
+    static const char *const lists[] = {"volumes", "secrets", "configs"};
+    for (size_t i = 0; i < MU_COUNT_OF(lists); i++) {
+        CMP_EACH(entry, cmp_get(at->a->service, lists[i]))
+        {
+            const char *target = cmp_text(entry, "target", "");
+            if (target[0] == '/' && !cmp_lies_in(at->target, target) &&
+                cmp_lies_in(path, target)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void cmp_copies_find_missing(const struct cmp_copy_place *at, const char *local)
 {
     size_t i;
     const json_t *old;
     json_array_foreach (cmp_carried_files(at->all, at->a), i, old) {
         const char *path = cli_text(old, "path");
-        bool has_folder = false, has_key = false;
-        CMP_EACH(file, json_object_get(old, "secret") != NULL ? files : NULL)
-        {
-            has_folder |= cmp_lies_in(path, cmp_text(file, "path", ""));
-            has_key |= cmp_is(file, "path", path);
-        }
-        if (has_folder && !has_key) {
-            cmp_warn(at->all->r, at->entry,
-                     "The service loses %s, because this checkout lacks that file.",
-                     path);
+        if (json_object_get(old, "secret") != NULL && strcmp(path, at->target) != 0 &&
+            cmp_lies_in(path, at->target) && !is_covered(at, path)) {
+            cmp_copies_note_if_missing(at, local, path + strlen(at->target));
         }
     }
 }

@@ -25,10 +25,12 @@ struct cmp_copy_place {
 json_t *cmp_copies_look(struct cmp_run *r, const char *path);
 /* The entry of the stored service's `files` at the target, or NULL. */
 const json_t *cmp_copies_stored(const struct cmp_copy_place *at);
-/* Warn if the stored service has a key file in a folder, and `files` has only the folder.
- */
-void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
-                                  const struct cmp_node *files);
+/* Add `name` to the app's `missing_paths` if the directory `local` lacks it. */
+void cmp_copies_note_if_missing(const struct cmp_copy_place *at,
+                                const char *local,
+                                const char *name);
+/* Do that for each file of the mount that the stored service has as a secret. */
+void cmp_copies_find_missing(const struct cmp_copy_place *at, const char *local);
 /* Whether the copy is exact. */
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan);
 /* Give an entry of `files` the owner and the mode of `found`, a path of a scan. */

@@ -456,7 +456,8 @@ static bool send_mount(struct mounting *m,
 {
     unsigned mode;
     const struct cmp_copy_place at = {m->all, m->a, entry, cmp_absolute(m->r, target)};
-    cmp_blobs_warn_of_lost_paths(&at, path);
+    cmp_blobs_find_missing(&at, path);
+    cmp_copies_find_missing(&at, path);
     if (cmp_blobs_get(&at) != NULL) {
         return send_blob(m, &at, path);
     }
@@ -910,6 +911,29 @@ static void borrow_volume(struct mounting *m, const struct cmp_node *entry)
               m->a->service->key, source, way_out(m));
 }
 
+/* Only the user knows which hosts have an external volume. With several hosts, each
+ * deploy or failover could start the service on an empty one. */
+static void
+check_external_host(struct mounting *m, const struct cmp_node *entry, const char *name)
+{
+    if (is_placed(m->a) || cmp_is(cmp_wish(entry), "kind", "anywhere")) {
+        return;
+    }
+    bool can_move = m->all->cluster->host_count > 1 && !m->a->is_left_out;
+    const char *other_way =
+        m->all->is_private
+            ? mu_arena_printf(&m->r->arena,
+                              " If every host has the same files in it, write "
+                              "'x-muster: {mounts: {%s: anywhere}}'.",
+                              cmp_text(entry, "target", ""))
+            : "";
+    (can_move ? cmp_error : cmp_warn)(
+        m->r, entry,
+        "Docker keeps the volume '%s', and makes an empty one on a host that lacks "
+        "it. Choose the host in 'deploy.placement', or remove 'external'.%s",
+        name, other_way);
+}
+
 static void
 mount_volume(struct mounting *m, const struct cmp_node *entry, const char *target)
 {
@@ -930,12 +954,8 @@ mount_volume(struct mounting *m, const struct cmp_node *entry, const char *targe
     bool has_driver = strcmp(cmp_text(volume, "driver", "local"), "local") != 0 ||
                       cmp_first(cmp_get(volume, "driver_opts")) != NULL;
     bool is_external = cmp_is(volume, "external", "true");
-    if (is_external && !is_placed(m->a)) {
-        cmp_warn(
-            m->r, entry,
-            "Docker keeps the volume '%s', and makes an empty one on a host that lacks "
-            "it. Choose the host in 'deploy.placement', or remove 'external'.",
-            volume->key);
+    if (is_external) {
+        check_external_host(m, entry, volume->key);
     }
     for (struct cmp_store *s = m->all->stores; s != NULL; s = s->next) {
         if (strcmp(s->shown, volume->key) == 0) {
@@ -1035,6 +1055,7 @@ void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
 {
     struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL),
                          "",  false};
+    a->missing_paths = cmp_new(all->r, CLI_NODE_MAP, NULL);
     /* With sorted entries, another order in the file restarts nothing. */
     cmp_sort(cmp_get(a->service, "volumes"), "target");
     CMP_EACH(entry, cmp_get(a->service, "volumes"))
@@ -1061,8 +1082,6 @@ void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
     if (was_too_much || is_sending_too_much(&m, a->service)) {
         return;
     }
-    cmp_copies_warn_of_lost_keys(&(struct cmp_copy_place){all, a, a->service, "/"},
-                                 m.files);
     cmp_sort(m.files, "path");
     CMP_EACH(file, m.files)
     {

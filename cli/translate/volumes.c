@@ -190,6 +190,10 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
          is_absolute = is_bind && cmp_text(entry, "source", "")[0] == '/';
     struct cmp_node *declared = declared_at(all->r, a, given->key);
     bool is_copy = cmp_is(wish, "kind", "files") || cmp_is(wish, "kind", "copies");
+    const struct cmp_node *volume =
+        cmp_member(cmp_get(all->root, "volumes"), cmp_text(entry, "source", ""));
+    bool is_on_every_host = !is_bind && cmp_is(volume, "external", "true") &&
+                            cmp_is(wish, "kind", "anywhere");
     if (all->is_private && is_copy && wish->count == 1 &&
         (declared != NULL || (is_bind && !is_absolute))) {
         entry = declared != NULL ? declared : entry;
@@ -213,13 +217,13 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
         cmp_error(all->r, given,
                   "'sendIgnored' is for a relative path that is not 'data'.");
     } else if (is_absolute ? !cmp_is(wish, "kind", "anywhere") || wish->count > 1
-                           : kind != NULL &&
+                           : kind != NULL && !is_on_every_host &&
                                  (!is_bind || (!is_copy && strcmp(kind, "data") != 0 &&
                                                strcmp(kind, "both") != 0))) {
         cmp_error(
             all->r, given,
             "A relative path can be 'files', 'copies', 'data' or 'both', an absolute one "
-            "'anywhere', and a volume without a name 'temporary'.");
+            "or an external volume 'anywhere', and a volume without a name 'temporary'.");
     }
     if (entry != NULL) {
         cmp_put(entry, "wish", wish);

@@ -180,16 +180,30 @@ def suspects_fit_into_the_definition():
         check(counts == [100, 124, 6] and "do not fit into secrets" in said, "the suspects get what the copies leave", counts, said)
 
 
-def a_fresh_clone_warns_of_ignored_files():
+def a_fresh_clone_removes_no_ignored_files():
     for index in "small", LARGE:
         with project() as p:
             put(p.folder, {"site/lib/index": index, "site/lib/vendor/a/big": LARGE})
             ignore(p.folder, "vendor")
             p.release(web=SITE)
             shutil.rmtree(p.folder / ".git")
-            check(p.run("diff", web=SITE) == 0 and "loses" not in p.said, "the same files without git change nothing", p.said)
+            check(p.run("diff", web=SITE) == 0 and "missing" not in p.said, "the same files without git change nothing", p.said)
             shutil.rmtree(p.folder / "site/lib/vendor")
-            check("loses /site/lib/vendor," in p.release(web=SITE) and "loses" not in p.said, "one release warns", p.said)
+            check(p.run("apply", web=SITE) == 5 and "site/lib/vendor is missing" in p.said, "the deploy stops", p.said)
+            check("missing" not in p.release("diff --new-origin", web=SITE), "the flag accepts the removal", p.said)
+
+
+def only_a_missing_ignored_path_stops_a_deploy():
+    for pattern, name, removed, stops in [("vendor/", "vendor/a", "vendor", True), ("*.key", "ssl/a.key", "ssl", True), ("site/keys/*", "keys/a", "keys/a", True),
+                                          ("other", "a.key", "a.key", False), ("dist", "dist/1a2b.js", "dist/1a2b.js", False),
+                                          ("site", "old.js", "old.js", False), ("__pycache__", "__pycache__/a.pyc", "__pycache__", False)]:
+        for index in "small", LARGE:
+            with project() as p:
+                put(p.folder, {"site/index": index, f"site/{name}": "text"})
+                ignore(p.folder, pattern)
+                p.release(web=SITE)
+                subprocess.run(["rm", "-r", p.folder / "site" / removed], check=True)
+                check(p.run("diff", web=SITE) == 7 and (f"site/{removed} is missing" in p.said) == stops, f"{pattern}: stops is {stops}", p.said)
 
 
 def a_removed_mount_blocks_nothing():
@@ -380,8 +394,8 @@ if __name__ == "__main__":
     os.umask(0o022)
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
     cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, the_limit_names_the_way_forward,
-                 a_deployed_blob_is_read_once_and_no_change_is_missed,
+                 a_deployed_blob_is_read_once_and_no_change_is_missed, only_a_missing_ignored_path_stops_a_deploy,
                  password_files_stay_out_of_a_blob, a_strict_umask_makes_no_secrets, private_paths_stay_private,
                  a_deployer_uses_only_its_own_blobs, releases_and_rollbacks_bring_their_files,
-                 *cluster.if_long(a_volume_is_left_when_its_files_change, suspects_fit_into_the_definition, a_fresh_clone_warns_of_ignored_files,
+                 *cluster.if_long(a_volume_is_left_when_its_files_change, suspects_fit_into_the_definition, a_fresh_clone_removes_no_ignored_files,
                                   key_files_stay_secrets, a_removed_mount_blocks_nothing, a_bad_blob_starts_no_task))

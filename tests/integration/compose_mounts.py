@@ -38,7 +38,7 @@ def keys_are_secrets_and_small_mounts_tie_no_host():
         (p.folder / "c/plain").chmod(0o666)
         check(p.run("diff", **file) == 7, "a chosen mode does")
         (p.folder / "c/local").unlink()
-        check("loses /c/local" in p.release(**file), "a checkout without the ignored file is named")
+        check("c/local is missing" in p.release(**file), "a checkout without the ignored file is named")
         os.truncate(p.folder / "one", (1 << 30) + 1)
         p.refuses("allow more there with {size: 5g}", a=["./one:/one:ro"])
 

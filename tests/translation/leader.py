@@ -50,6 +50,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Leader(http.server.HTTPServer):
+    hosts = ("one",)
+
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -97,6 +99,6 @@ class Leader(http.server.HTTPServer):
             "/muster/network/shared": {"id": "/networks/edge"},
             "/muster/secrets": {"key": "key"},
             "/muster/status": {"masters": [{"hostname": "one", "version": "0.6.0"}]},
-            "/muster/nodes": {"nodes": [{"hostname": "one", "version": "0.6.0"}]},
+            "/muster/nodes": {"nodes": [{"hostname": name, "version": "0.6.0"} for name in self.hosts]},
             **{f"/muster/jobs/{name}": {"definition": job} for name, job in self.stored.items()},
         }.get(path, {})

@@ -35,5 +35,20 @@ class VolumeOptions(unittest.TestCase):
             self.assertTrue(translate(self.leader, self.stored, **settings), self.leader.output)
 
 
+class ExternalVolumes(unittest.TestCase):
+    def test_several_hosts_need_a_choice(self):
+        placed = {"deploy": {"placement": {"constraints": ["node.hostname == one"]}}}
+        leader = Leader()
+        self.addCleanup(leader.server_close)
+        self.addCleanup(leader.shutdown)
+        for hosts, settings, is_taken in [(["one"], {}, True), (["one", "two"], {}, False), (["one", "two"], placed, True),
+                                          (["one", "two"], {"x-muster": {"mounts": {"/data": "anywhere"}}}, True)]:
+            with self.subTest(hosts=hosts, settings=settings), tempfile.TemporaryDirectory() as folder:
+                leader.hosts = hosts
+                project = {"services": {"web": {"image": "app", "volumes": ["data:/data"], **settings}}, "volumes": {"data": {"external": True}}}
+                pathlib.Path(folder, "compose.yaml").write_text(json.dumps(project))
+                self.assertEqual(bool(leader.translate(folder, {})), is_taken, leader.output)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -259,6 +259,10 @@ void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *o
         collect_env_files(all->r, a->service, &service);
         collect_replaced(all, a, &service);
         collect_secret_names(a, &service.secrets);
+        CMP_EACH(path, a->missing_paths)
+        {
+            mu_strings_add(&service.missing_paths, path->key);
+        }
         MU_VEC_PUSH(&out->services, service);
     }
 }
@@ -280,6 +284,7 @@ void cmp_provenance_release(struct cmp_provenance *p)
         mu_strings_release(&service->secrets);
         mu_strings_release(&service->replaced);
         mu_strings_release(&service->replaced_in_secrets);
+        mu_strings_release(&service->missing_paths);
         free(service->id);
     }
     MU_VEC_RELEASE(&p->services);

@@ -55,6 +55,9 @@ struct cmp_service_sources {
     /* Stored variables that get a value from this machine: those that the deployed
      * service takes from the cluster, and those that fill one of its secrets. */
     struct mu_strings replaced, replaced_in_secrets;
+    /* Local paths of read-only mounts that do not exist, although the deployed service
+     * has them as secrets or as files that git ignored. */
+    struct mu_strings missing_paths;
     MU_VEC(struct cmp_env_file_source) env_files;
 };
 
