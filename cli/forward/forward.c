@@ -286,7 +286,13 @@ static void accept_connections(struct forwarding *f, int listener)
         if (fd < 0) {
             return;
         }
-        if (f->current != NULL) {
+        bool is_allowed = cli_listeners_admit(fd);
+        if (!is_allowed) {
+            say_trouble(f, "A connection was refused, because it is from another user, or "
+                           "its client had already exited. Only you and root may use "
+                           "this port.");
+        }
+        if (is_allowed && f->current != NULL) {
             plug_tunnel_add(&f->current->tunnel, fd);
         } else {
             tcp_peer_drop_unsent(fd);

@@ -3,8 +3,12 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "base/parse.h"
+#include "system/socket_owner.h"
 
 /* Returns the socket or a negative errno code. `address` gets the chosen port. */
 static int listen_at(int family, void *address, socklen_t size)
@@ -45,6 +49,19 @@ int cli_listeners_open(struct cli_listeners *l, uint16_t port)
         return -EADDRINUSE;
     }
     return 0;
+}
+
+bool cli_listeners_admit(int fd)
+{
+    uid_t uid;
+    int status = socket_owner_of_client(fd, &uid);
+    if (status < 0) {
+        return status == -ENOSYS; /* macOS cannot tell */
+    }
+    const char *sudo = getenv("SUDO_UID"); /* NOLINT(concurrency-mt-unsafe): one thread */
+    uint64_t caller;
+    return uid == 0 || uid == geteuid() ||
+           (sudo != NULL && mu_parse_u64(sudo, &caller, NULL) == 0 && caller == uid);
 }
 
 void cli_listeners_close(struct cli_listeners *l)

@@ -3,6 +3,7 @@
 #ifndef MU_CLI_LISTENERS_H
 #define MU_CLI_LISTENERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { CLI_LISTENERS = 2 };
@@ -14,6 +15,9 @@ struct cli_listeners {
 
 /* With the port 0, the kernel chooses one. Returns 0, or a negative errno code. */
 int cli_listeners_open(struct cli_listeners *l, uint16_t port);
+/* Whether an accepted connection is from this user, root, or the user who ran sudo. A
+ * server in the container takes it for a local one, and may ask for no password. */
+bool cli_listeners_admit(int fd);
 void cli_listeners_close(struct cli_listeners *l);
 
 #endif

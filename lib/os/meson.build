@@ -13,7 +13,7 @@ foreach folder, names : {
     'kit': ['files', 'http_wire', 'program_call', 'tree'],
     'peers': ['older/words', 'tunnel'],
     'rights': ['settings'],
-    'system': ['clock', 'curl_library', 'file', 'floating_mark', 'host_address', 'programs', 'tcp_peer'],
+    'system': ['clock', 'curl_library', 'file', 'floating_mark', 'host_address', 'programs', 'socket_owner', 'tcp_peer'],
     'tls': ['openssl_library'],
 }
     foreach name : names

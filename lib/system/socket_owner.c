@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#ifdef __linux__
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
@@ -114,6 +115,15 @@ static int find_owner(int fd, bool is_server, uid_t *out_uid)
     *out_uid = found.idiag_uid;
     return 0;
 }
+#else
+static int find_owner(int fd, bool is_server, uid_t *out_uid)
+{
+    (void)fd;
+    (void)is_server;
+    (void)out_uid;
+    return -ENOSYS;
+}
+#endif
 
 int socket_owner_of_client(int fd, uid_t *out_uid)
 {

@@ -3,7 +3,7 @@
  * on another machine, or in a container with a network of its own, has no owner.
  *
  * Errors: -ENOENT (the peer has no socket here, or has closed it), and the errors of the
- * netlink socket. Any thread. */
+ * netlink socket. On macOS, always -ENOSYS. Any thread. */
 #ifndef MU_SYSTEM_SOCKET_OWNER_H
 #define MU_SYSTEM_SOCKET_OWNER_H
 

@@ -136,6 +136,9 @@ def bytes_reach_a_native_task():
             wait(lambda: f.ask() == task, "the answer follows a half-close")
             with socket.socket() as other:
                 check(other.connect_ex(("127.0.0.2", f.port)) != 0, "the command listens at one address")
+            ask = f"import socket; s = socket.create_connection(('127.0.0.1', {f.port}), 60); s.sendall(b'x'); print(s.recv(1))"
+            stranger = subprocess.run(["/usr/bin/python3", "-c", ask], user=65534, group=65534, cwd="/", capture_output=True, text=True, check=False)
+            check("ConnectionResetError" in stranger.stderr and "another user" in f.said(), "another user is refused", stranger)
             many = [f.connect() for _ in range(300)]
             for i, s in enumerate(many):
                 s.sendall(b"%03d" % i)

@@ -18,7 +18,7 @@ POSIX = set("""
     _exit abort accept accept4 access alphasort asprintf basename bind bsearch calloc ceil chdir chmod chown clock_gettime close closedir connect dirfd dirname
     dlerror dlopen dlsym dprintf dup dup2 environ execv execve execvp exp2 fabs fchmod fchmodat fchown fchownat fclose fcntl fdatasync fdopen fdopendir ferror fflush
     fgets floor fmax fmin fmod fnmatch fopen fork fprintf fputc fputs fread free freeaddrinfo fscanf fstat fstatat fsync ftruncate futimens fwrite gai_strerror glob globfree
-    getaddrinfo getcwd getegid getentropy getenv geteuid getgid gethostname getline getnameinfo getpid getppid getsockname getsockopt getuid gmtime_r htonl htons
+    getaddrinfo getcwd getegid getentropy getenv geteuid getgid gethostname getline getnameinfo getpeername getpid getppid getsockname getsockopt getuid gmtime_r htonl htons
     in6addr_loopback inet_ntop inet_pton isatty kill ldexp link listen llround log2 lround lseek lstat malloc memchr memcmp memcpy memmem memmove memset mkdir
     mkdirat mkdtemp mkostemp mktime mmap munmap nftw ntohl ntohs open openat opendir pipe pipe2 poll posix_spawn posix_spawn_file_actions_adddup2
     posix_spawn_file_actions_addopen posix_spawn_file_actions_destroy posix_spawn_file_actions_init posix_spawnattr_destroy posix_spawnattr_init
