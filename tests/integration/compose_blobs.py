@@ -370,6 +370,7 @@ def releases_and_rollbacks_bring_their_files():
 
         p.write("site/index", "2\n")
         (p.dir / "site/pem").unlink()
+        ignore(p.dir, "")  # Without git, the key could be missing by accident.
         p.up()
         check(sum(path.stat().st_size for path in set(c.dir.glob("work/pushed_images/" + "?" * 64)) - layers) < 9 << 20, "unchanged layers are stored once")
         unused = Files("shop/web", file_order("root", b"1")).push(c.ask)
