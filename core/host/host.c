@@ -578,9 +578,9 @@ static int host_stream_connect(const struct mu_host *h,
                                struct mu_stream **out,
                                struct mu_error *err)
 {
-    bool checks_server = must_check_server(h, address);
-    return byte_dial(&host_of(h)->streams, address, timeout_ms, checks_server, events,
-                     arg, out, err);
+    const struct byte_dial_target target = {address, timeout_ms,
+                                            must_check_server(h, address)};
+    return byte_dial(&host_of(h)->streams, &target, events, arg, out, err);
 }
 
 /* Another program has deleted, replaced or truncated the file of an open journal. */

@@ -357,15 +357,13 @@ static char *split(const char *address, const char **out_port)
 }
 
 int byte_dial(struct byte_streams *set,
-              const char *address,
-              uint64_t timeout_ms,
-              bool checks_server,
+              const struct byte_dial_target *target,
               const struct mu_stream_events *events,
               void *arg,
               struct mu_stream **out,
               struct mu_error *err)
 {
-    const char *port = NULL;
+    const char *address = target->address, *port = NULL;
     mu_auto_free char *host = split(address, &port);
     if (host == NULL || host[0] == '\0') {
         return mu_fail(err, MU_E_INVALID, "'%.255s' is not an address such as host:5050",
@@ -401,8 +399,8 @@ int byte_dial(struct byte_streams *set,
     d->address = mu_xstrdup(address);
     d->host = mu_steal(&host);
     d->tls = set->tls;
-    d->checks_server = checks_server;
-    d->stream = byte_stream_wait(set, timeout_ms, events, arg, on_stream_gone, d);
+    d->checks_server = target->checks_server;
+    d->stream = byte_stream_wait(set, target->timeout_ms, events, arg, on_stream_gone, d);
     /* Hold the stream, because the user may close it during a look-up that cannot be
      * cancelled. */
     byte_stream_hold(d->stream);

@@ -6,14 +6,18 @@
 
 #include "http/byte_stream.h"
 
+struct byte_dial_target {
+    const char *address;
+    uint64_t timeout_ms;
+    /* A trusted user of this machine must run the server: system/local_user.h. */
+    bool checks_server;
+};
+
 /* See stream_connect() of struct mu_host. The connection uses TLS if set->tls is not
- * NULL. With checks_server, a trusted user of this machine must run the server
- * (system/local_user.h). Errors: MU_E_INVALID (address is not "host:port"), -ECANCELED
- * (the process is stopping). */
+ * NULL. Errors: MU_E_INVALID (address is not "host:port"), -ECANCELED (the process is
+ * stopping). */
 MU_NODISCARD int byte_dial(struct byte_streams *set,
-                           const char *address,
-                           uint64_t timeout_ms,
-                           bool checks_server,
+                           const struct byte_dial_target *target,
                            const struct mu_stream_events *events,
                            void *arg,
                            struct mu_stream **out,

@@ -187,9 +187,9 @@ static void dial_plain_member(struct secure *s, struct stream_user *u)
     set.tls = s->context;
     (void)snprintf(address, sizeof(address), "127.0.0.1:%u", s->plain_port);
     stream_user_init(u);
-    assert_int_equal(
-        byte_dial(&set, address, 10000, false, &stream_user_events, u, &u->stream, &err),
-        0);
+    assert_int_equal(byte_dial(&set, &(struct byte_dial_target){address, 10000, false},
+                               &stream_user_events, u, &u->stream, &err),
+                     0);
     assert_int_equal(byte_stream_write(u->stream, request, sizeof(request) - 1), 0);
     fx_until(s->f, &u->closed, 1);
     while (!byte_streams_are_gone(&set)) {
