@@ -53,26 +53,27 @@ static void on_assert(const char *text)
 }
 
 #ifndef MU_SANITIZING
+/* The line needs a single write, because the log's thread may be writing too. */
+#define KILLED_BY(name) "muster: killed by " name "\n"
+
 static const struct {
     int number;
-    const char *name;
+    const char *line;
 } fatal_signals[] = {
-    {SIGSEGV, "SIGSEGV (bad memory access)"},
-    {SIGBUS, "SIGBUS (bad memory access)"},
-    {SIGFPE, "SIGFPE (arithmetic)"},
-    {SIGILL, "SIGILL (bad instruction)"},
-    {SIGABRT, "SIGABRT"},
+    {SIGSEGV, KILLED_BY("SIGSEGV (bad memory access)")},
+    {SIGBUS, KILLED_BY("SIGBUS (bad memory access)")},
+    {SIGFPE, KILLED_BY("SIGFPE (arithmetic)")},
+    {SIGILL, KILLED_BY("SIGILL (bad instruction)")},
+    {SIGABRT, KILLED_BY("SIGABRT")},
 };
 
 static void on_signal(int number)
 {
-    const char *name = "a signal";
     for (size_t i = 0; i < MU_COUNT_OF(fatal_signals); i++) {
-        name = fatal_signals[i].number == number ? fatal_signals[i].name : name;
+        if (fatal_signals[i].number == number) {
+            put(fatal_signals[i].line);
+        }
     }
-    put("muster: killed by ");
-    put(name);
-    put("\n");
     put_report();
     (void)raise(number); /* SA_RESETHAND restored the default action */
 }
