@@ -63,7 +63,9 @@ void mrt_passwords_check(struct mrt_plan *p,
 {
     void *instance;
     const struct plug_gateway_calls *gateways =
-        host->find_interface(host, PLUG_GATEWAYS_INTERFACE, &instance);
+        host->find_interface != NULL
+            ? host->find_interface(host, PLUG_GATEWAYS_INTERFACE, &instance)
+            : NULL;
     for (size_t i = 0; gateways != NULL && i < p->batch.app_count; i++) {
         const struct mrt_item *item = &p->items[i];
         for (size_t k = 0; item->settled != NULL && k < item->settled->exposed_count;
