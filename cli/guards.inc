@@ -34,7 +34,6 @@ GUARD_FLAG(GUARD_NETWORK, "allow-partial-network",
 GUARD_FLAG(GUARD_PROJECT_NAME, "rename-project",
            "Accept another spelling of the project's name.")
 GUARD_FLAG(GUARD_VOLUME_NAMES, "rename-volumes",
-           "Accept a changed key, name or 'driver_opts' of a volume, even if a service "
-           "then gets other data.")
+           "Accept a volume whose 'name' or 'driver_opts' conflicts with the stored data, even if a service then gets other data.")
 GUARD_FLAG(GUARD_FILE_ROLLBACK, "no-file-rollback",
            "Replace mounted files even if the old ones cannot be saved for a rollback.")

@@ -24,15 +24,21 @@ int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
         cli_error(s, "Cannot connect to %s.", err->text);
         cli_hint(s, "To add a name to a master's certificate, run 'muster master address "
                     "NAME' on that master.");
+    } else if (s->client != NULL && cli_client_has_failed_handshake(s->client)) {
+        cli_error(s, "No master responds at %s.", err->text);
+        cli_hint(s, "A master without TLS may listen there. Use an address with http://. "
+                    "After 'muster init', restart the master with the flags in "
+                    "/etc/muster/master.conf.");
     } else if (s->url_source == NULL) {
         cli_error(s, "No master responds at %s.", err->text);
-        cli_hint(s, "Start one with 'muster local --work_dir=DIR', or name one in --url "
+        cli_hint(s, "Start one with 'muster local', or name one in --url "
                     "or MUSTER_URL.");
     } else {
         cli_error(s, "No master responds at %s.", err->text);
         cli_hint(s,
                  "The address comes from %s. A master's port is 8080 unless it has "
-                 "another --marathon_port. With one port, it is 5050.",
+                 "another --marathon_port. With one port, it is 5050. Without passwords, "
+                 "it listens only at 127.0.0.1.",
                  s->url_source);
     }
     return CLI_UNREACHABLE;

@@ -48,7 +48,7 @@ struct cli_client {
     struct cli_addresses addresses;
     size_t current; /* the address that answered last */
     bool is_hasty;  /* SILENCE_MS counts */
-    bool has_met_other_name;
+    bool has_met_other_name, has_failed_handshake;
     bool has_asked_version;
     char *version_refusal; /* NULL: the leader's version fits, or is unknown */
     struct cli_interrupt *interrupt;
@@ -514,7 +514,7 @@ static int call_once(struct cli_client *c,
     int status = MU_E_UNAVAILABLE;
     size_t count = c->addresses.items.count;
     bool was_silent = false;
-    c->has_met_other_name = false;
+    c->has_met_other_name = c->has_failed_handshake = false;
     for (size_t tried = 0;
          tried < (was_silent ? 2 * count : count) && status == MU_E_UNAVAILABLE;
          tried++) {
@@ -538,6 +538,7 @@ static int call_once(struct cli_client *c,
             (void)mu_buf_printf(&failures, "%s%s (%s)", failures.len == 0 ? "" : " or ",
                                 cli_client_shown_url(c), reason(c, code));
             c->has_met_other_name |= is_for_other_name(c, code);
+            c->has_failed_handshake |= code == CURLE_SSL_CONNECT_ERROR;
             was_silent = was_silent || (c->is_hasty && is_silence(c, code));
             /* Later requests begin with the address that answered, and do not wait for
              * the dead one again. */
@@ -662,6 +663,11 @@ int cli_client_send(struct cli_client *c,
 bool cli_client_has_met_other_name(const struct cli_client *c)
 {
     return c->has_met_other_name;
+}
+
+bool cli_client_has_failed_handshake(const struct cli_client *c)
+{
+    return c->has_failed_handshake;
 }
 
 bool cli_client_await_name(struct cli_client *c)

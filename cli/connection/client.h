@@ -115,6 +115,8 @@ long cli_client_last_status(const struct cli_client *c);
 bool cli_client_has_proxy_failure(const struct cli_client *c);
 /* True if the last request has met a trusted certificate for another name. */
 bool cli_client_has_met_other_name(const struct cli_client *c);
+/* Whether a server took the last request's connection, but did not complete TLS. */
+bool cli_client_has_failed_handshake(const struct cli_client *c);
 /* The file of the authority that the client trusts. NULL: those of the system. */
 const char *cli_client_ca(const struct cli_client *c);
 /* The last session that a master has set as a cookie, or "". */

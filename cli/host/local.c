@@ -505,6 +505,27 @@ void cli_local_describe_network(const struct cli_local *h, bool is_first_host)
     warn_of_missing_programs(h);
 }
 
+/* The package's master has another directory than one without --work_dir, and would start
+ * without the apps. */
+static void say_where_state_is(const struct cli_local *h)
+{
+    static const struct {
+        const char *command, *dir;
+    } bare[] = {{"master", "/var/lib/muster/master-5050"},
+                {"local", "/var/lib/muster/agent"}};
+    for (size_t i = 0; i < MU_COUNT_OF(bare); i++) {
+        mu_auto_free char *lock = mu_xasprintf("%s/master.lock", bare[i].dir);
+        if (access(lock, F_OK) == 0) {
+            cli_say(h->s,
+                    "'muster %s' has stored a cluster in %s. To keep its apps, start it "
+                    "again instead of any other master:",
+                    bare[i].command, bare[i].dir);
+            cli_say(h->s, "  muster %s $(sed -n 's/^[a-z]/--&/p' %s/master.conf)",
+                    bare[i].command, h->config);
+        }
+    }
+}
+
 /* The systemd services of the package read their flags from h->config. A user who
  * starts the process by hand must pass the flags on the command line. */
 void cli_local_say_how_to_start(const struct cli_local *h,
@@ -531,6 +552,9 @@ void cli_local_say_how_to_start(const struct cli_local *h,
         cli_say(s,
                 "  muster agent --work_dir=%s $(sed -n 's/^[a-z]/--&/p' %s/agent.conf)",
                 has_both ? "DIR2 --master=127.0.0.1:5050" : "DIR", h->config);
+    }
+    if (has_master) {
+        say_where_state_is(h);
     }
 }
 

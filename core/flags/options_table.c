@@ -41,7 +41,7 @@ static const struct option option_table[] = {
      .flag =
          {"registry", MU_FLAG_STRING, 0, NULL, "NAME",
           "State store plugin for the master's state. Default: zk when the election is "
-          "zk, else replicated_log when --work_dir is given, in_memory otherwise."}},
+          "zk, and replicated_log otherwise."}},
     {OPTIONS_SCHEDULER, .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
                                  "State store plugin for the apps. Default: zk when --zk "
                                  "is given, replicated_log in --work_dir otherwise."}},

@@ -161,8 +161,9 @@ static void explain(struct local_gate *g, const struct http_owner *o)
         const struct local_user user = local_user_of(o->uid);
         (void)snprintf(g->text, sizeof(g->text),
                        "this cluster has no passwords, so it serves only root and the "
-                       "members of the groups " LOCAL_USER_GROUPS ". Use sudo, or let %s "
-                       "run any command as root: sudo groupadd -f muster && sudo usermod "
+                       "members of the groups " LOCAL_USER_GROUPS
+                       ". Use sudo, or admit the user '%s', who can then run any command "
+                       "as root: sudo groupadd -f muster && sudo usermod "
                        "-aG muster %s. For accounts with fewer permissions, secure the "
                        "cluster with 'muster init'",
                        user.name, user.name);

@@ -223,6 +223,23 @@ def an_import_warns_of_the_bridge_form():
     laptop("down", "--remove-project", **with_rights)  # its definition has the value in plain text
 
 
+def an_import_protects_its_values_at_once():
+    ci = Checkout("imported", "shop/imported", {"db": service(env_file="db.env", environment={"URL": "db:${V}"}, scale=0)})
+    files = {"db.env": "PW=production\n", ".env": "V=production\n"}
+    for name, text in files.items():
+        (ci.dir / name).write_text(text)
+    ci("up", "-d")
+    for name in files:
+        ci("variables", "import", name)
+    ci.file["services"]["db"]["environment"]["OTHER"] = "1"
+    ci("up", "-d")  # the same values need no confirmation
+    for name, text in ("db.env", "PW=development\n"), (".env", "V=development\n"):
+        (ci.dir / name).write_text(text)
+        check("--yes" in ci("up", "-d", status=1), f"a script is refused because of {name}")
+        (ci.dir / name).write_text(files[name])
+    ci("down", "--remove-project")
+
+
 def a_laptop_changes_production_only_on_purpose():
     ci = Checkout("accident", "shop/accident", {"web": service(environment={"A": "${V}"}, secrets=["key"])}, secrets={"key": {"file": "key"}})
     (ci.dir / "key").write_text("production")
@@ -446,7 +463,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
-                             an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form,
+                             an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form, an_import_protects_its_values_at_once,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
                                               a_rollback_after_a_login_goes_back_only_one_release,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,

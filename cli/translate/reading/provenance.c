@@ -174,14 +174,44 @@ static void collect_secret_names(const struct cmp_app *a, struct mu_strings *out
     }
 }
 
-/* `deployed` is the field `secrets` of the deployed service. */
-static void note_if_replaced(struct cmp_run *r,
+static bool takes_variable(const struct cmp_node *pair, const char *name)
+{
+    bool takes = strcmp(pair->key, name) == 0;
+    for (const struct cmp_use *use = pair->uses; use != NULL && !takes; use = use->next) {
+        takes = use->kind == CMP_USES_VARIABLE && strcmp(use->name, name) == 0;
+    }
+    return takes;
+}
+
+/* Right after an import, a service still has the variable's value as plain text. */
+static bool
+changes_plain_value(const struct cmp_app *a, const json_t *deployed, const char *name)
+{
+    const json_t *task = a->is_job ? json_object_get(a->json, "run") : a->json;
+    const json_t *before = json_object_get(deployed, "env"),
+                 *after = json_object_get(task, "env");
+    CMP_EACH(pair, cmp_get(a->service, "environment"))
+    {
+        const json_t *value = json_object_get(before, pair->key);
+        if (value != NULL && takes_variable(pair, name) &&
+            !json_equal(value, json_object_get(after, pair->key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `deployed` is the definition of the service's tasks in the cluster, or NULL. */
+static void note_if_replaced(const struct cmp_apps *all,
+                             const struct cmp_app *a,
                              const json_t *deployed,
                              const char *name,
                              struct cmp_service_sources *out)
 {
     mu_auto_free char *key = mu_xasprintf(PLUG_VARIABLE_PREFIX "%s", name);
-    if (json_object_get(deployed, key) != NULL && cmp_import_is_overridden(r, name)) {
+    bool uses_stored = json_object_get(json_object_get(deployed, "secrets"), key) != NULL;
+    if (cmp_import_is_overridden(all->r, name) &&
+        (uses_stored || changes_plain_value(a, deployed, name))) {
         add_source_name(&out->replaced, name);
     }
 }
@@ -192,16 +222,15 @@ static void collect_replaced(const struct cmp_apps *all,
 {
     const json_t *stored =
         cli_find(a->is_job ? all->cluster->jobs : all->cluster->apps, "id", a->id);
-    const json_t *deployed =
-        json_object_get(a->is_job ? json_object_get(stored, "run") : stored, "secrets");
+    const json_t *deployed = a->is_job ? json_object_get(stored, "run") : stored;
     for (size_t i = 0; i < out->variables.count; i++) {
-        note_if_replaced(all->r, deployed, out->variables.v[i], out);
+        note_if_replaced(all, a, deployed, out->variables.v[i], out);
     }
     for (size_t i = 0; i < out->env_files.count; i++) {
         const struct cmp_env_file_source *file = &out->env_files.v[i];
         for (size_t k = 0; k < file->names.count; k++) {
             if (!plug_is_listed(&file->imported, file->names.v[k])) {
-                note_if_replaced(all->r, deployed, file->names.v[k], out);
+                note_if_replaced(all, a, deployed, file->names.v[k], out);
             }
         }
     }
