@@ -12,6 +12,15 @@ SHOW = "cat /proc/self/status; ls -l /proc/self/ns/ipc"
 REPORT = f"({SHOW}) >$MESOS_SANDBOX/report; echo end >>$MESOS_SANDBOX/report"
 SERVE = f"{REPORT}; exec sleep 1000"
 DOCKER_CAPABILITIES = 0xa80425fb
+# Runs a command on which mount_setattr() fails with ENOSYS, as it does before Linux 5.12.
+OLD_KERNEL = (sys.executable, "-c", """
+import ctypes, os, sys
+seccomp = ctypes.CDLL("libseccomp.so.2")
+seccomp.seccomp_init.restype = ctypes.c_void_p
+rules = ctypes.c_void_p(seccomp.seccomp_init(0x7fff0000))
+assert seccomp.seccomp_rule_add(rules, 0x50000 | 38, seccomp.seccomp_syscall_resolve_name(b"mount_setattr"), 0) == seccomp.seccomp_load(rules) == 0
+os.execv(sys.argv[1], sys.argv[1:])
+""")
 ALL = {"seccomp", "no_new_privs", "capabilities", "ipc"}
 
 
@@ -67,6 +76,19 @@ def apps_pods_and_jobs_are_confined():
         check(restrictions(muster(c, "task", "exec", task, "--", "sh", "-c", SHOW)) == ALL, "so is a shell, also after the agent has restarted")
 
 
+def an_old_kernel_refuses_confined_tasks():
+    c = native_cluster()
+    c.processes[1].prefix = OLD_KERNEL
+    with c:
+        for name, members in ("nobody", {"user": "nobody"}), ("root", {}):
+            c.accepted("POST", "/v2/apps", app(name, cmd=SERVE, taskKillGracePeriodSeconds=0, **members))
+        c.accepted("POST", "/v2/pods", pod("/pair"))
+        c.wait_running("root", 1)
+        for name in "nobody", "pair":
+            wait(lambda: "Linux 5.12" in str(c.get(f"/muster/apps/{name}")), f"the failure of {name} names the kernel", 30)
+        check(len(list(files_below(c.dir / "agent/slaves", "report"))) <= 1, "only the administrator's task has run")
+
+
 def an_old_app_is_confined_at_its_next_change():
     c = native_cluster()
     for process in c.processes:
@@ -98,4 +120,4 @@ if __name__ == "__main__":
     if not has_tools():
         print("skipped: the packages skopeo and umoci are not installed")
         sys.exit(1 if "skopeo" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(apps_pods_and_jobs_are_confined, an_old_app_is_confined_at_its_next_change)
+    cluster.main(apps_pods_and_jobs_are_confined, an_old_kernel_refuses_confined_tasks, an_old_app_is_confined_at_its_next_change)

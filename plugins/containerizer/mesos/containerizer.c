@@ -21,6 +21,7 @@
 #include "images/images.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
+#include "rights.h"
 #include "rootfs/rootfs.h"
 #include "tool.h"
 
@@ -93,6 +94,13 @@ static int containerizer_can_run(void *instance,
     const struct mu_task_info *t = spec->task;
     if (t->container.type == MU_CONTAINER_DOCKER) {
         return check_docker_type(instance, spec, err);
+    }
+    /* Older kernels restrict a volume by its path, and not the mounts below it. Another
+     * task could swap that path, and so keep a device file in the volume usable. */
+    if (nat_rights_are_as_in_docker(t) && !nat_confinement_has_mount_calls()) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "a native container with Docker's restrictions needs Linux 5.12 "
+                       "or newer. Upgrade this host's kernel, or use the type DOCKER");
     }
     int network = nat_container_check_network(instance, t, err);
     if (network < 0) {

@@ -34,7 +34,7 @@ struct nat_confinement {
 /* ---- the host ---- */
 
 /* With a missing argument, a call that exists and is allowed fails with EINVAL. */
-static bool has_mount_calls(void)
+bool nat_confinement_has_mount_calls(void)
 {
     return syscall(NAT_SYS_MOUNT_SETATTR, -1, "", 0, NULL, 0) < 0 && errno == EINVAL;
 }
@@ -78,7 +78,7 @@ static const char *find_obstacle(const struct nat_instance *n)
     if (nat_seccomp_profile[0] == '\0') {
         return "a build of Muster with libseccomp and with Docker's seccomp profile";
     }
-    if (!has_mount_calls() || !can_filter_calls()) {
+    if (!nat_confinement_has_mount_calls() || !can_filter_calls()) {
         return "Linux 5.12 or newer with seccomp, and the permission to mount";
     }
     /* Docker also runs without the controllers for CPU and memory, with a warning. */

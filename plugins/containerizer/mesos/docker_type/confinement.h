@@ -15,6 +15,8 @@ struct nat_confinement *nat_confinement_create(const struct nat_instance *n);
 void nat_confinement_destroy(struct nat_confinement *c); /* accepts NULL */
 /* Return what the host lacks to run such tasks, as a phrase, or NULL. Loop thread. */
 const char *nat_confinement_obstacle(struct nat_confinement *c);
+/* Return true if the agent can restrict a mount before it attaches it. */
+bool nat_confinement_has_mount_calls(void);
 /* Set rights->confine. Blocks. */
 MU_NODISCARD int nat_confinement_find(struct nat_confinement *c,
                                       const struct nat_docker *docker,
