@@ -11,6 +11,7 @@ runtime_sources += files(
     'master_role.c',
     'own_machine.c',
     'plugin_life.c',
+    'port_mark.c',
     'process.c',
     'roles.c',
     'startup.c',
