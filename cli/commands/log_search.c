@@ -66,12 +66,12 @@ static void print_found(struct cli_session *s, const json_t *answer)
         cli_hint(s, "And %zu more.", (size_t)cli_integer(answer, "gap_count") - i);
     }
     if (is_set_in(answer, "restricted")) {
-        cli_hint(s, "You may read only the tasks of some system users. So tasks that the "
+        cli_hint(s, "You may read only some of the tasks. So tasks that the "
                     "leader has forgotten were not searched.");
     }
 }
 
-int cli_search_logs(struct cli_session *s, const char *app_id)
+int cli_search_logs(struct cli_session *s, const char *kind, const char *id)
 {
     static const enum cli_option options[] = {CLI_GREP, CLI_LOGS_SINCE, CLI_CONTEXT,
                                               CLI_ONE_STREAM, CLI_TAIL};
@@ -83,8 +83,8 @@ int cli_search_logs(struct cli_session *s, const char *app_id)
         cli_error(s, "--follow does not work with --grep or --since. Pipe it into grep.");
         return CLI_USAGE;
     }
-    mu_auto_free char *app = cli_encode(app_id);
-    mu_auto_free char *path = mu_xasprintf("/muster/logs?app=%s", app);
+    mu_auto_free char *encoded = cli_encode(id);
+    mu_auto_free char *path = mu_xasprintf("/muster/logs?%s=%s", kind, encoded);
     for (size_t i = 0; i < MU_COUNT_OF(options); i++) {
         if (cli_has(&s->args, options[i])) {
             mu_auto_free char *value = cli_encode(cli_value(&s->args, options[i]));

@@ -4,7 +4,7 @@
 
 struct cli_session;
 
-/* Returns the exit status. */
-int cli_search_logs(struct cli_session *s, const char *app_id);
+/* `kind` is "app" or "job". Returns the exit status. */
+int cli_search_logs(struct cli_session *s, const char *kind, const char *id);
 
 #endif

@@ -588,7 +588,7 @@ int cli_app_logs(struct cli_session *s)
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     if (cli_has(&s->args, CLI_GREP) || cli_has(&s->args, CLI_LOGS_SINCE) ||
         cli_has(&s->args, CLI_CONTEXT)) {
-        return cli_search_logs(s, id);
+        return cli_search_logs(s, "app", id);
     }
     json_t *app;
     int status = view_app(s, id, &app);

@@ -30,20 +30,25 @@ static struct cli_log_wish wish_of_options(const struct cli_arguments *args)
     return wish;
 }
 
-static int search_each_app(struct cli_session *s, const json_t *apps, const json_t *jobs)
+static int search_apps_and_jobs(struct cli_session *s,
+                                const char *path,
+                                const json_t *apps,
+                                const json_t *jobs)
 {
     size_t i;
     const json_t *row;
     int status = CLI_DONE;
     json_array_foreach (apps, i, row) {
         if (status != CLI_USAGE && cli_row_is_service(row)) {
-            int own = cli_search_logs(s, cli_text(row, "id"));
+            int own = cli_search_logs(s, "app", cli_text(row, "id"));
             status = status != CLI_DONE ? status : own;
         }
     }
-    if (json_array_size(jobs) > 0) {
-        cli_hint(s, "Warning: Job logs are not searched. Leave out --grep, and pipe it "
-                    "into grep.");
+    json_array_foreach (jobs, i, row) {
+        if (status != CLI_USAGE && cli_job_is_shown(row, path)) {
+            int own = cli_search_logs(s, "job", cli_text(row, "id"));
+            status = status != CLI_DONE ? status : own;
+        }
     }
     return status;
 }
@@ -75,7 +80,7 @@ int cli_logs_of_path(struct cli_session *s)
         return cli_app_logs(s);
     }
     if (searches) {
-        return search_each_app(s, apps, jobs);
+        return search_apps_and_jobs(s, id, apps, jobs);
     }
     wish.paths = (struct mu_strings){.v = &id, .count = 1};
     return cli_merged_logs(s, &wish);

@@ -136,6 +136,11 @@ const json_t *cli_job_of_service(const json_t *jobs, const char *path)
     return json_is_true(json_object_get(job, "once")) ? NULL : job;
 }
 
+bool cli_job_is_shown(const json_t *job, const char *path)
+{
+    return cli_is(job, "path", path) || !json_is_true(json_object_get(job, "once"));
+}
+
 static void
 find_job_writers(struct writer_search *q, const char *id, bool keeps_earlier_runs)
 {
@@ -183,7 +188,7 @@ int cli_writers_each(struct cli_session *s,
             /* The last run of a cron job may hide the one that has failed. */
             bool is_cron_service =
                 s->project != NULL && json_object_get(row, "schedule") != NULL;
-            if (is_named || !json_is_true(json_object_get(row, "once"))) {
+            if (cli_job_is_shown(row, paths->v[i])) {
                 find_job_writers(&q, cli_text(row, "id"), is_named && is_cron_service);
             }
         }

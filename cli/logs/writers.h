@@ -29,5 +29,8 @@ json_t *cli_jobs_below(struct cli_session *s, const char *path);
 /* Lend the one of those rows that a service has become, or NULL. A one-off job may have
  * the path of an app, and is never a service. */
 const json_t *cli_job_of_service(const json_t *jobs, const char *path);
+/* Do the logs of `path` include this one of those rows? A group's logs leave out its
+ * one-off jobs. */
+bool cli_job_is_shown(const json_t *job, const char *path);
 
 #endif

@@ -141,6 +141,22 @@ def ctrl_c_stops_a_run():
     check("job stubborn has failed" in text and "large" not in text, "status names the stored jobs that fail", text)
 
 
+def a_search_finds_the_runs_of_jobs():
+    c.accepted("POST", "/v2/apps", {"id": "/mill/web", "cmd": "echo grain of web; exec sleep 1000", "cpus": 0.1, "mem": 32})
+    for name in "/mill/grind", "/mill/unused", "/millet/grind":
+        muster("job", "create", f"--name={name}", f"echo grain of {name}; echo chaff")
+    for job in "mill.grind", "mill.grind", "millet.grind":
+        muster("job", "start", job)
+
+    def found(path):
+        return sorted(line.split(" | ")[1] for line in muster("app", "logs", path, "--grep=grain").stdout.splitlines())
+    check(found("mill/grind") == ["grain of /mill/grind"] * 2, "each run of a job is searched", found("mill/grind"))
+    wait(lambda: found("mill") == ["grain of /mill/grind"] * 2 + ["grain of web"], "a group's apps and jobs are searched")
+    for query, status in ("job=mill.absent", 404), ("job=mill.grind&app=/mill/web", 400), ("job=mill/grind", 404):
+        check(c.ask("GET", f"/muster/logs?{query}")[0] == status, f"{query} is refused with {status}")
+    c.accepted("DELETE", "/v2/apps/mill/web?force=true")
+
+
 def old_output_is_found_until_its_sandbox_goes():
     muster("job", "run", "--name=old", "echo kept")
     task = runs("old")[0]["tasks"][0]
@@ -213,7 +229,8 @@ if __name__ == "__main__":
     c.__enter__()
     try:
         cluster.main(the_how_to_works, a_run_gives_its_output_and_its_status, mistakes_are_explained, a_run_outlives_the_reader_of_its_output,
-                     ctrl_c_stops_a_run, metronome_hands_over_its_schedules, chronos_hands_over_what_fits, old_output_is_found_until_its_sandbox_goes)
+                     ctrl_c_stops_a_run, metronome_hands_over_its_schedules, chronos_hands_over_what_fits, a_search_finds_the_runs_of_jobs,
+                     old_output_is_found_until_its_sandbox_goes)
     finally:
         error = sys.exc_info()[1]
         c.__exit__(None if getattr(error, "code", 1) == 0 else type(error), error, None)  # logs only after a failure

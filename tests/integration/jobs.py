@@ -304,7 +304,7 @@ def output_has_the_rules_of_the_job_and_of_its_app(c):
         task = c.get(f"/muster/jobs/{job_id}")["lastRun"]["tasks"][0]
         path = f"/muster/nodes/{task['agentId']}/agent/muster/tasks/{task['id']}/output"
         check("private" in failure["output"] and "private" in c.get(path), "an administrator reads the output")
-        for target in outcome, path:
+        for target in outcome, path, f"/muster/logs?job={job_id}":
             shown = request(c.api, "GET", target, headers=basic("ann", "ann-secret"))[2]
             check(("private" in str(shown)) == may_read, "ann reads only her own output", job_id, target, shown)
     check("private" not in str(request(c.api, "GET", "/muster/logs?app=/team-a/spy", headers=basic("ann", "ann-secret"))[2]), "a search is no way to a hidden run")

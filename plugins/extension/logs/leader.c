@@ -5,6 +5,7 @@
 
 #include "apps/app_of_task.h"
 #include "base/parse.h"
+#include "interfaces/job_tasks.h"
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
 #include "kit/no_work.h"
@@ -83,14 +84,15 @@ static void answer_query(struct lg_query *q)
     static const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
                                                     {"Cache-Control", "no-store"}};
     const char *app = plug_text(q->order, "app");
+    bool is_app = json_object_get(q->order, "job") == NULL;
     if (q->bad_pattern != NULL) {
         plug_refuse(q->v.host, q->x, 400, "The pattern is not valid: %s", q->bad_pattern);
     } else if (app[0] == '\0') {
         plug_reply(q->v.host, q->x, 200, json_pack("{s:O}", "tasks", q->places));
-    } else if (!q->may_all && json_object_size(q->tasks) == 0) {
+    } else if (is_app && !q->may_all && json_object_size(q->tasks) == 0) {
         plug_refuse(q->v.host, q->x, 403, "'%s' has no task whose logs you may read.",
                     app);
-    } else if (q->searched + q->gap_count == 0 &&
+    } else if (is_app && q->searched + q->gap_count == 0 &&
                plug_view(&q->v, MU_Q_APPS, app, plug_ignore_row, NULL) <= 0 &&
                plug_view(&q->v, MU_Q_PODS, app, plug_ignore_row, NULL) <= 0) {
         plug_refuse(q->v.host, q->x, 404, NO_APP, app);
@@ -277,8 +279,8 @@ static void step_query(void *arg)
 /* Returns what is wrong with the query, or NULL. */
 static const char *parse_order(const char *query, json_t *order)
 {
-    static const char *const names[] = {"app",   "task",    "grep", "stream",
-                                        "since", "context", "limit"};
+    static const char *const names[] = {"app",    "job",   "task",    "grep",
+                                        "stream", "since", "context", "limit"};
     for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
         char text[1024];
         int len = mu_http_query_get(query, names[i], 0, text, sizeof(text));
@@ -290,9 +292,13 @@ static const char *parse_order(const char *query, json_t *order)
     }
     uint64_t age_ms = 0, context = 0, limit = LG_LINES_MAX;
     const char *text = plug_text(order, "stream");
+    bool has_subject = json_object_get(order, "job") != NULL
+                           ? json_object_get(order, "app") == NULL
+                           : plug_text(order, "app")[0] == '/';
     if (plug_text(order, "task")[0] != '\0' ? json_object_size(order) > 1
-                                            : plug_text(order, "app")[0] != '/') {
-        return "Give 'app', such as /shop/web, or only 'task'.";
+                                            : !has_subject) {
+        return "Give 'app', such as /shop/web, or 'job', such as shop.tidy, or only "
+               "'task'.";
     }
     if (*text != '\0' && strcmp(text, "stdout") != 0 && strcmp(text, "stderr") != 0) {
         return "'stream' must be stdout or stderr.";
@@ -322,6 +328,39 @@ static void on_scheduler(void *order, const void *row)
     (void)json_object_set_new(order, "framework", json_string(s->framework_id));
 }
 
+/* The tasks of a job are named like those of an app at the job's path, but belong to the
+ * job scheduler's framework. If this returns false, the request has been answered. */
+static bool
+aim_at_job(const struct plug_viewer *v, struct mu_http_exchange *x, json_t *order)
+{
+    void *instance;
+    struct plug_job_tasks tasks;
+    const char *job = plug_text(order, "job");
+    const struct plug_job_tasks_calls *calls =
+        v->host->find_interface(v->host, PLUG_JOB_TASKS_INTERFACE, &instance);
+    int rc = calls != NULL ? calls->find(instance, job, &tasks) : MU_E_NOT_FOUND;
+    if (rc < 0 && rc != MU_E_NOT_FOUND) {
+        plug_refuse(v->host, x, 503, "The jobs are not loaded. Try again.");
+        return false;
+    }
+    if (rc < 0 || !plug_may(v, MU_ACTION_VIEW_APPS, tasks.path)) {
+        plug_refuse(v->host, x, 404, "There is no job '%s'.", job);
+        return false;
+    }
+    (void)json_object_set_new(order, "app", json_string(tasks.path));
+    (void)json_object_set_new(order, "framework", json_string(tasks.framework_id.s));
+    return true;
+}
+
+/* A run may be `like` an app that the viewer may not see, and only the leader's record of
+ * the task tells that. */
+static bool may_search_forgotten(const struct plug_viewer *v, const json_t *order)
+{
+    return plug_may_read_forgotten(v, plug_text(order, "app")) &&
+           (json_object_get(order, "job") == NULL ||
+            plug_may(v, MU_ACTION_VIEW_APPS, NULL));
+}
+
 void lg_on_query(void *leader,
                  struct mu_http_exchange *x,
                  const struct mu_http_request *req)
@@ -329,13 +368,18 @@ void lg_on_query(void *leader,
     struct lg_leader *l = leader;
     struct plug_viewer v;
     json_auto_t *order = json_object();
-    const char *wrong = parse_order(req->query, order), *app = plug_text(order, "app");
+    const char *wrong = parse_order(req->query, order);
     size_t slot = 0;
     while (slot < LG_SEARCHES_MAX && l->queries[slot] != NULL) {
         slot++;
     }
     plug_viewer_init(&v, l->host, l->core, req);
     (void)v.core->query(v.core, MU_Q_SCHEDULER, NULL, on_scheduler, order);
+    if (wrong == NULL && json_object_get(order, "job") != NULL &&
+        !aim_at_job(&v, x, order)) {
+        return;
+    }
+    const char *app = plug_text(order, "app");
     if (wrong != NULL) {
         plug_refuse(v.host, x, 400, "%s", wrong);
     } else if (app[0] != '\0' && !plug_may(&v, MU_ACTION_VIEW_APPS, app)) {
@@ -353,7 +397,7 @@ void lg_on_query(void *leader,
                                .x = x,
                                .v = v,
                                .until_ms = v.host->now_ms(v.host) + QUERY_MS,
-                               .may_all = plug_may_read_forgotten(&v, app),
+                               .may_all = may_search_forgotten(&v, order),
                                .is_complete = true,
                                .order = json_incref(order),
                                .gaps = json_array(),

@@ -771,6 +771,31 @@ static int call_each_active(void *instance, plug_run_cb cb, void *arg)
 const struct plug_runs_calls jobs_driver_runs = {sizeof(jobs_driver_runs),
                                                  call_each_active};
 
+static void note_framework(void *arg, const struct job_run_row *row)
+{
+    struct mu_framework_id *id = arg;
+    if (row->framework_id != NULL) {
+        (void)snprintf(id->s, sizeof(id->s), "%s", row->framework_id); /* fits */
+    }
+}
+
+static int
+call_find_job_tasks(void *instance, const char *job_id, struct plug_job_tasks *out)
+{
+    struct plug_job_tasks found = {0};
+    int rc = jobs_driver_calls.runs(instance, job_id, NULL, 1, note_framework,
+                                    &found.framework_id);
+    if (rc < 0) {
+        return rc;
+    }
+    job_path(job_id, found.path);
+    *out = found;
+    return 0;
+}
+
+const struct plug_job_tasks_calls jobs_driver_tasks = {sizeof(jobs_driver_tasks),
+                                                       call_find_job_tasks};
+
 /* ---- metrics ---- */
 
 struct metric_sink {

@@ -11,6 +11,7 @@
 #include <muster/locked/framework.h>
 
 #include "interfaces/active_runs.h"
+#include "interfaces/job_tasks.h"
 #include "machine/machine.h"
 
 struct jobs_driver;
@@ -37,5 +38,6 @@ void jobs_driver_destroy(void *instance);
 extern const struct job_calls jobs_driver_calls;
 extern const struct mu_jobs_interface jobs_driver_interface;
 extern const struct plug_runs_calls jobs_driver_runs;
+extern const struct plug_job_tasks_calls jobs_driver_tasks;
 
 #endif

@@ -88,7 +88,10 @@ static const struct mu_framework_ops ops = {
 };
 
 static const struct mu_interface interfaces[] = {
-    {"jobs", &jobs_driver_interface}, {PLUG_RUNS_INTERFACE, &jobs_driver_runs}, {0}};
+    {"jobs", &jobs_driver_interface},
+    {PLUG_RUNS_INTERFACE, &jobs_driver_runs},
+    {PLUG_JOB_TASKS_INTERFACE, &jobs_driver_tasks},
+    {0}};
 
 MU_PLUGIN_DEFINE(framework_jobs) = {
     MU_LOCKED_HEAD,
