@@ -230,7 +230,7 @@ class Names:
 
 def a_zookeeper_host_name_may_resolve_late_and_change_its_address():
     first = Proxy(SERVERS, ip="127.0.0.2")
-    c = HaCluster(masters=2, agents=1, docker="", servers=f"zk.muster.test:{first.port}")
+    c = HaCluster(masters=2, agents=1, docker="", servers=f"zk.muster.test:{first.port}", flags=["--open_cluster"], agent_flags=["--open_cluster"])
     names = Names(c.dir)
     second = None
     try:
