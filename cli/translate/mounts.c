@@ -15,11 +15,13 @@
 #include "cli/fields.h"
 #include "cli/images/key_files.h"
 #include "cli/translate/blobs.h"
+#include "cli/translate/carried.h"
 #include "cli/translate/copies.h"
 #include "cli/translate/postponed.h"
 #include "cli/translate/stored/uses.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
+#include "containers/required_mounts.h"
 #include "rights/settings.h"
 
 enum {
@@ -598,6 +600,18 @@ static void add_mount(struct mounting *m,
                   cmp_is(entry, "read_only", "true") ? "RO" : "RW"));
 }
 
+/* Add an entry to one of the labels of required_mounts.h. */
+static void require_source(struct mounting *m, const char *label, const char *entry)
+{
+    json_t *labels = json_object_get(m->a->json, "labels");
+    const char *entries = cli_text(labels, label);
+    const json_t *stored = json_object_get(cmp_stored(m->all, m->a), "labels");
+    if (cmp_rides_along(m->all, m->a, json_object_get(stored, label) != NULL)) {
+        cmp_json_set(labels, label,
+                     json_sprintf("%s%s\n", entries[0] != '\0' ? entries : "\n", entry));
+    }
+}
+
 static bool is_placed(const struct cmp_app *a)
 {
     return cmp_is(a->service, "deploy.mode", "global") ||
@@ -629,8 +643,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
                      source);
         }
         if (cmp_is(entry, "bind.create_host_path", "false")) {
-            cmp_warn(m->r, entry,
-                     "'create_host_path' has no effect. A missing path is created.");
+            require_source(m, PLUG_LABEL_REQUIRED_BINDS, cmp_absolute(m->r, target));
         }
         if (strstr(source, "/docker.sock") != NULL && m->all->cluster->host_count != 1) {
             cmp_warn(m->r, entry,
@@ -770,6 +783,10 @@ static void mount_engine_volume(struct mounting *m,
                                 : engine_volume_name(m, volume);
         put_mount_member(&text, "source", cmp_text(volume, "name", usual));
         m->a->must_stop_first |= !cmp_is(entry, "read_only", "true");
+        if (cmp_is(volume, "external", "true")) {
+            require_source(m, PLUG_LABEL_REQUIRED_VOLUMES,
+                           cmp_text(volume, "name", usual));
+        }
     }
     if (cmp_get(volume, "driver") != NULL || cmp_get(volume, "driver_opts") != NULL) {
         put_mount_member(&text, "volume-driver", cmp_text(volume, "driver", "local"));
@@ -912,14 +929,14 @@ static void borrow_volume(struct mounting *m, const struct cmp_node *entry)
 }
 
 /* Only the user knows which hosts have an external volume. With several hosts, each
- * deploy or failover could start the service on an empty one. */
+ * deploy or failover could choose a host that lacks it, or has another of that name. */
 static void
 check_external_host(struct mounting *m, const struct cmp_node *entry, const char *name)
 {
-    if (is_placed(m->a) || cmp_is(cmp_wish(entry), "kind", "anywhere")) {
+    bool can_move = m->all->cluster->host_count > 1 && !m->a->is_left_out;
+    if (!can_move || is_placed(m->a) || cmp_is(cmp_wish(entry), "kind", "anywhere")) {
         return;
     }
-    bool can_move = m->all->cluster->host_count > 1 && !m->a->is_left_out;
     const char *other_way =
         m->all->is_private
             ? mu_arena_printf(&m->r->arena,
@@ -927,10 +944,10 @@ check_external_host(struct mounting *m, const struct cmp_node *entry, const char
                               "'x-muster: {mounts: {%s: anywhere}}'.",
                               cmp_text(entry, "target", ""))
             : "";
-    (can_move ? cmp_error : cmp_warn)(
+    cmp_error(
         m->r, entry,
-        "Docker keeps the volume '%s', and makes an empty one on a host that lacks "
-        "it. Choose the host in 'deploy.placement', or remove 'external'.%s",
+        "Docker keeps the volume '%s' on one host, but the service could start on any "
+        "host. Choose the host in 'deploy.placement', or remove 'external'.%s",
         name, other_way);
 }
 

@@ -78,6 +78,7 @@ def each_mount_with_each_method():
         for name in "shop/folder/.gitkeep", "shop/file", "shop/settings/a", "host-file", "driver/f":
             (c.dir / name).parent.mkdir(parents=True, exist_ok=True)
             (c.dir / name).touch()
+        cluster.docker("POST", "/volumes/create", {"Name": "external"})
         for method in "freeze", "stop", "command":
             (c.dir / "shop/compose.yaml").write_text(json.dumps(project(method)))
             warnings = muster(c, "diff", "-f", c.dir / "shop/compose.yaml", code=7)

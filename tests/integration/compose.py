@@ -126,7 +126,7 @@ WARNINGS = {
     "catalog": ["30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
-    "storage": ["the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": [],
+    "storage": ["its own '/srv/uploads'", "has no name"], "voting": [],
 }
 
 

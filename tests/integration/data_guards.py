@@ -124,6 +124,7 @@ def anonymous_volumes_are_not_destroyed():
 def shared_data(p):
     """Each way to share data, as a mount and the file's volumes."""
     (p.dir / "outside").mkdir()
+    call("docker", "volume", "create", "outside")
     for setting in f"volumes={p.dir}/outside", "volumes=outside":
         for service in "db", "postgres", "reader":
             p.do(f"approval add @/{service} {setting}", who="admin")

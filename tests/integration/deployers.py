@@ -80,11 +80,29 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     check(switches(container("shop/routed/web")) == [None, "true"], "with the flag, they count")
 
 
+def start_above_a_volume_of_the_image(app):
+    """Return the files that the app's VOLUME has in its persistent volume."""
+    build("declaring", "-", "FROM busybox\nRUN mkdir -p /data/db && echo seed >/data/db/seed\nVOLUME /data/db")
+    mounts = [{"containerPath": "v", "mode": "RW", "persistent": {"size": 2}}, {"containerPath": "/data", "hostPath": "v", "mode": "RW"}]
+    C.accepted("POST", "/v2/apps", {"id": app, "cmd": "sleep 1000", "cpus": 0.01, "mem": 32, "taskKillGracePeriodSeconds": 0,
+                                    "container": {"type": "DOCKER", "docker": {"image": "declaring"}, "volumes": mounts}})
+    check(shell(app, f"touch /data/db/{app}; cat /data/db/seed") == "seed\n", "the task has the image's files")
+    return list(C.dir.glob(f"agent/volumes/**/db/{app}"))
+
+
+def a_volume_of_the_image_is_pinned():
+    check(start_above_a_volume_of_the_image("pinned"), "the data is in the persistent volume")
+    check(any("/volume_parts/" in mount["Source"] for mount in container("pinned")["Mounts"]), "the engine gets a pin")
+    muster("admin", "app", "scale", "pinned", "0")
+    wait(lambda: not list((C.dir / "agent/volume_parts").iterdir()), "the pin ends with the container")
+
+
 def an_engine_that_misses_the_pins_starts_nothing():
     agent = C.processes[1]
     web = {**SERVICE, "volumes": [{"type": "volume", "source": "data", "target": "/part", "volume": {"subpath": "a"}}]}
     agent.prefix = ("unshare", "--mount")
     restart(agent)
+    check(not start_above_a_volume_of_the_image("unpinned"), "a task that asks for no part starts with an anonymous volume")
     apply("shop/hidden", {"web": {**web, "scale": 0, "network_mode": "none"}}, volumes={"data": {}})
     muster("deployer", "app", "scale", "shop/hidden/web", "1", "--detach")
     wait(lambda: "--docker_trust_tasks" in str(C.app("shop/hidden/web").get("lastTaskFailure")), "the launch fails with advice")
@@ -96,6 +114,7 @@ def an_engine_that_misses_the_pins_starts_nothing():
 def a_refusal_quotes_the_file_and_an_approval_ends_it():
     media = f"{C.dir}/media"
     vpn = {**IDLE, "cap_add": ["CHOWN", "net_admin"], "network_mode": "host", "labels": {"traefik.enable": "true"}, "volumes": [f"{media}/:/m:ro", "old:/old", "disk:/disk"]}
+    call("docker", "volume", "create", "theirs")
     top = {"volumes": {"old": {"external": True, "name": "theirs"}, "disk": {"driver_opts": {"type": "none", "o": "bind", "device": media}}}}
     said = apply("shop/net", {"vpn": vpn, "web": {**IDLE, "ports": ["8099:80"]}}, status=1, **top)
     lines = (C.dir / "project/compose.yaml").read_text().splitlines()
@@ -260,7 +279,7 @@ if __name__ == "__main__":
                 cluster.main(a_run_gets_the_network_of_its_role, processes_are_shared_only_among_own_services, a_backup_goes_to_another_project,
                              a_renamed_service_keeps_its_data_and_host_name, two_compose_names_share_no_project,
                              a_group_has_its_own_receivers, a_user_changes_the_own_password, parts_of_volumes_are_mounted_and_lead_nowhere_else,
-                             a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it,
+                             a_volume_of_the_image_is_pinned, a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it,
                              *cluster.if_long(an_engine_that_misses_the_pins_starts_nothing))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

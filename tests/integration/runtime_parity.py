@@ -5,8 +5,10 @@ import functools
 import json
 import pathlib
 import re
+import subprocess
 
-from both_kit import Both, output
+import cluster
+from both_kit import Both, output, owned
 from both_table import IMAGES, layers
 from cluster import Failed, check, main, wait
 from docker_and_native import prepare_host, run_beside, script
@@ -149,5 +151,57 @@ def no_mount_hides_the_data_of_another():
         check((data / "file").read_text() == "kept\n", "the data is in the host's directory")
 
 
+def a_volume_of_the_image_is_part_of_the_persistent_one():
+    """The first task finds the image's files and owners, and later tasks find its data. The third run meets a link."""
+    line = "cd /data; echo run >>db/log; echo run >>db/wal/log; echo $(stat -c '%u %a' db) $(cat top db/seed db/wal/seed db/log db/wal/log) ready; exec sleep 600"
+    files = [owned(entry(path, data), mode, 4321, 4322) for path, data, mode in (
+        ("data", None, 0o755), ("data/top", b"top ", 0o644), ("data/db", None, 0o700), ("data/db/seed", b"db ", 0o644), ("data/db/wal", None, 0o700), ("data/db/wal/seed", b"wal ", 0o644))]
+    mounts = [{"containerPath": "v", "mode": "RW", "persistent": {"size": 10}}, {"containerPath": "/data", "hostPath": "v", "mode": "RW"}]
+    for containerizer in "docker", "native":
+        with Both(containerizer) as c:
+            c.add_image("db", [*layers(), files], Cmd=["sh", "-c", line], User="web", Volumes={"/data/db/wal/": {}, "/data/db": {}})
+
+            def restarted(name, task, change=lambda: None):
+                c.stop(f"{name}-docker")
+                c.wait_ended(task)
+                change()
+                c.accepted("PUT", f"/v2/apps/{name}-docker?force=true", {"instances": 1})
+                return c.started(f"{name}-docker", "ready")
+            for name, top, fields in ("filled", "top ", {"fillVolumes": True}), ("plain", "", {}):
+                c.create(name, "DOCKER", "db", {"volumes": mounts}, taskKillGracePeriodSeconds=0, **fields)
+                task = c.started(f"{name}-docker", "ready")
+                check(output(task) == f"4321 700 {top}db wal run run ready\n", f"{containerizer} gives {name} the image's files", output(task), output(task, "stderr"))
+                task = restarted(name, task)
+                check(output(task) == f"4321 700 {top}db wal run run run run ready\n", f"{containerizer} keeps the data of {name}", output(task))
+                check("VOLUME" not in output(task, "stderr"), "nothing is reported as lost", output(task, "stderr"))
+            outside = c.dir / "outside"
+            outside.mkdir()
+            part = next(path for path in c.dir.glob("agent/volumes/**/db") if not (path.parent / "top").exists())
+            restarted("plain", task, lambda: (part.rename(part.parent / "old"), part.symlink_to(outside)))
+            check(not list(outside.iterdir()), f"{containerizer} follows no link in the volume")
+
+
+def a_required_source_is_not_created():
+    for containerizer in "docker", "native":
+        with Both(containerizer) as c:
+            c.add_image("idle", layers(), Cmd=["sh", "-c", "echo ready; exec sleep 600"])
+            path = c.dir / "absent"
+            sources = [(str(path), {"type": "bind", "source": str(path), "target": "/a/./b/", "bind": {"create_host_path": False}}, path.mkdir)]
+            if containerizer == "docker":
+                cluster.docker("POST", "/volumes/create", {"Name": "present"})
+                sources.append(("external volume 'absent'", "second:/b", lambda: cluster.docker("POST", "/volumes/create", {"Name": "absent"})))
+            for number, (cause, mount, create) in enumerate(sources):
+                volumes = {"first": {"external": True, "name": "present"}, "second": {"external": True, "name": "absent"}}
+                service = {"image": "idle", "pull_policy": "never", "network_mode": "host", "stop_grace_period": "0s", "volumes": ["first:/a"] * number + [mount]}
+                (c.dir / "compose.yaml").write_text(json.dumps({"services": {"web": service}, "volumes": volumes}))
+                subprocess.run([cluster.MUSTER, "apply", "-f", c.dir / "compose.yaml", f"--name=p{number}", f"--url=127.0.0.1:{c.api}", "--detach"], check=True, capture_output=True)
+                app = f"p{number}/web"
+                wait(lambda: c.app(app).get("lastTaskFailure") or c.running(app), "the task is launched", 60)
+                check(not c.running(app) and cause in c.app(app)["lastTaskFailure"]["message"], f"{containerizer} names the missing source", c.app(app))
+                create()
+                c.wait_running(app, 1)
+
+
 if __name__ == "__main__":
-    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another)
+    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another,
+         a_volume_of_the_image_is_part_of_the_persistent_one, a_required_source_is_not_created)

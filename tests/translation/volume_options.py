@@ -49,6 +49,21 @@ class ExternalVolumes(unittest.TestCase):
                 pathlib.Path(folder, "compose.yaml").write_text(json.dumps(project))
                 self.assertEqual(bool(leader.translate(folder, {})), is_taken, leader.output)
 
+    def test_the_requirement_alone_restarts_no_service(self):
+        label = "MUSTER_COMPOSE_REQUIRED_VOLUMES"
+        leader = Leader()
+        self.addCleanup(leader.server_close)
+        self.addCleanup(leader.shutdown)
+        leader.hosts = ["one"]
+        with tempfile.TemporaryDirectory() as folder:
+            project = {"services": {"web": {"image": "app", "volumes": ["data:/data"]}}, "volumes": {"data": {"external": True}}}
+            pathlib.Path(folder, "compose.yaml").write_text(json.dumps(project))
+            stored = leader.translate(folder, {})
+            self.assertEqual(leader.translate(folder, stored)["/shop/web"]["labels"][label], "\ndata\n")
+            del stored["/shop/web"]["labels"][label]
+            self.assertEqual(leader.translate(folder, stored), stored)
+            self.assertIn(label, leader.translate(folder, stored, restarts=True)["/shop/web"]["labels"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -12,8 +12,10 @@
 #include "containers/compose_labels.h"
 #include "containers/oom.h"
 #include "containers/partners.h"
+#include "containers/required_mounts.h"
 #include "containers/task_network.h"
 #include "containers/users.h"
+#include "containers/volume_parts.h"
 #include "kit/alloc.h"
 #include "params.h"
 #include "text.h"
@@ -238,15 +240,21 @@ static const char *choose_sandbox_directory(const struct build *b)
     return usual;
 }
 
+static bool
+is_listed_in(const struct build *b, const char *label, const struct dkr_mount *m)
+{
+    const char *paths = mu_pairs_get(&b->task->labels, label);
+    mu_auto_free char *line = plug_format("\n%s\n", m->target);
+    return paths != NULL && strstr(paths, line) != NULL;
+}
+
 static bool is_seeded(const struct build *b, const struct dkr_mount *m)
 {
-    const char *paths = mu_pairs_get(&b->task->labels, PLUG_LABEL_FILLS);
-    mu_auto_free char *line = plug_format("\n%s\n", m->target);
     bool is_volume = false;
     for (size_t i = 0; i < b->task->own_volumes.count; i++) {
         is_volume = is_volume || dkr_equal(b->task->own_volumes.v[i], m->source);
     }
-    return paths != NULL && !m->is_read_only && is_volume && strstr(paths, line) != NULL;
+    return !m->is_read_only && is_volume && is_listed_in(b, PLUG_LABEL_FILLS, m);
 }
 
 /* Return true if a component of the path is "..". */
@@ -306,6 +314,11 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     m->options = plug_strdup(volume->read_only ? "ro" : "rw");
     m->volume_index = dkr_number_of(volume - b->container->volumes.v);
     m->is_seeded = is_seeded(b, m);
+    /* The long form follows links. So a label cannot choose it for a source that a task
+     * can change: a part, or a path in the sandbox of the task or of its executor. */
+    m->is_long_form = *outside == '/' && plug_part_of(outside) == NULL &&
+                      b->task->group.s[0] == '\0' &&
+                      is_listed_in(b, PLUG_LABEL_REQUIRED_BINDS, m);
     free(host);
     free(target);
     return 0;

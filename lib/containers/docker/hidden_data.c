@@ -1,20 +1,99 @@
 #include "hidden_data.h"
 
+#include <muster/buf.h>
+
+#include "apps/compose_service.h"
+#include "containers/volume_parts.h"
 #include "text.h"
+
+static bool lies_in(const char *path, const char *directory)
+{
+    size_t len = strlen(directory);
+    return strncmp(path, directory, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
 
 /* The target of the mount through which the container would see `path`, or NULL. */
 static const char *mount_above(const struct mu_strings *targets, const char *path)
 {
     const char *nearest = NULL;
     for (size_t i = 0; i < targets->count; i++) {
-        size_t len = strlen(targets->v[i]);
-        if (strncmp(path, targets->v[i], len) == 0 &&
-            (path[len] == '\0' || path[len] == '/') &&
-            (nearest == NULL || len > strlen(nearest))) {
+        if (lies_in(path, targets->v[i]) &&
+            (nearest == NULL || strlen(targets->v[i]) > strlen(nearest))) {
             nearest = targets->v[i];
         }
     }
     return nearest;
+}
+
+/* The image's author chooses the path. Returns NULL if it has "..". */
+static char *clean_declared_path(const char *path)
+{
+    MU_AUTO_BUF(clean, SIZE_MAX);
+    for (const char *at = path + strspn(path, "/"); *at != '\0'; at += strspn(at, "/")) {
+        mu_auto_free char *name = plug_copy(at, strcspn(at, "/"));
+        at += strlen(name);
+        if (dkr_equal(name, "..")) {
+            return NULL;
+        }
+        if (!dkr_equal(name, ".")) {
+            (void)mu_buf_printf(&clean, "/%s", name);
+        }
+    }
+    return plug_strdup(mu_buf_str(&clean));
+}
+
+/* Return the part that the container sees at `path`, through its mount at `above`. NULL:
+ * that mount is no writable persistent volume. */
+static char *part_at(const struct mu_task_info *task, const char *above, const char *path)
+{
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        const struct mu_volume *v = &task->container.volumes.v[i];
+        if (v->read_only || v->host_path == NULL ||
+            !dkr_equal(v->container_path, above)) {
+            continue;
+        }
+        const char *rest = plug_part_of(v->host_path);
+        size_t len = rest != NULL ? (size_t)(rest - v->host_path) : strlen(v->host_path);
+        mu_auto_free char *volume = plug_copy(v->host_path, len);
+        for (size_t k = 0; k < task->own_volumes.count; k++) {
+            if (dkr_equal(volume, task->own_volumes.v[k])) {
+                return plug_format("%s%s%s", v->host_path,
+                                   rest != NULL ? "/" : PLUG_PART_MARK,
+                                   path + strlen(above) + 1);
+            }
+        }
+    }
+    return NULL;
+}
+
+static int compare_targets(const void *a, const void *b)
+{
+    return strcmp(((const struct mu_pair *)a)->key, ((const struct mu_pair *)b)->key);
+}
+
+void dkr_hidden_data_parts(const struct mu_task_info *task,
+                           const struct mu_strings *targets,
+                           const struct mu_strings *declared,
+                           struct mu_pairs *out)
+{
+    /* The CLI has decided which VOLUMEs of a Compose service are temporary. */
+    for (size_t i = 0; !plug_is_task_of_service(task) && i < declared->count; i++) {
+        mu_auto_free char *path = clean_declared_path(declared->v[i]);
+        const char *above = path != NULL ? mount_above(targets, path) : NULL;
+        bool is_free = above != NULL && mu_pairs_get(out, path) == NULL;
+        /* The agent has made the mount point of a deeper mount in the part. So the part
+         * would lack the image's files and owner, which the task may need to start. */
+        for (size_t k = 0; is_free && k < targets->count; k++) {
+            is_free = !lies_in(targets->v[k], path);
+        }
+        mu_auto_free char *part = is_free ? part_at(task, above, path) : NULL;
+        if (part != NULL) {
+            mu_pairs_add(out, path, part);
+        }
+    }
+    if (out->count > 1) {
+        qsort(out->v, out->count, sizeof(*out->v), compare_targets);
+    }
 }
 
 void dkr_hidden_data_find(const struct mu_strings *targets,

@@ -170,6 +170,23 @@ static void search_submounts(void *arg)
 
 /* ---- the volumes of the image ---- */
 
+void dkr_submounts_find_parts(const struct dkr_container *c,
+                              const struct mu_strings *declared,
+                              struct mu_pairs *out)
+{
+    struct dkr_submounts s = {0};
+    json_auto_t *root = json_loads(c->create_body, 0, NULL);
+    read_mounts(&s, json_object_get(root, "HostConfig"));
+    /* The parameter `volume` asks for an anonymous volume. */
+    json_t *asked = json_object_get(root, "Volumes");
+    for (void *at = json_object_iter(asked); at != NULL;
+         at = json_object_iter_next(asked, at)) {
+        note_mount(&s, NULL, json_object_iter_key(at), false);
+    }
+    dkr_hidden_data_parts(c->task, &s.targets, declared, out);
+    forget_mounts(&s);
+}
+
 void dkr_submounts_find_hidden(const char *create_body,
                                const struct mu_strings *declared,
                                struct mu_strings *out)

@@ -16,7 +16,10 @@ void dkr_submounts_cover(struct dkr_container *c, void (*next)(struct dkr_contai
 /* After this call, `next` does not run. */
 void dkr_submounts_cancel(struct dkr_container *c);
 
-/* dkr_hidden_data_find() for the mounts of a create call. Pure; any thread. */
+/* The functions of hidden_data.h for the mounts of a create call. Pure; any thread. */
+void dkr_submounts_find_parts(const struct dkr_container *c,
+                              const struct mu_strings *declared,
+                              struct mu_pairs *out);
 void dkr_submounts_find_hidden(const char *create_body,
                                const struct mu_strings *declared,
                                struct mu_strings *out);

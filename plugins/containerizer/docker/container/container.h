@@ -59,6 +59,11 @@ struct dkr_container {
     struct dkr_pinning *pinning;         /* NULL: none is under way */
     struct mu_strings empty_volumes;     /* see filled.h */
     struct dkr_sync *sync;               /* of those volumes; NULL: none */
+    /* See required.h. */
+    struct {
+        size_t found;
+        void (*next)(struct dkr_container *c);
+    } required;
     struct dkr_logs *logs;
     char *user_parameter;    /* the value of the parameter `user`; NULL: none */
     struct dkr_owner *owner; /* while owner.c looks for the user */

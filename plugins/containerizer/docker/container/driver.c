@@ -36,6 +36,7 @@
 #include "partner.h"
 #include "parts.h"
 #include "private.h"
+#include "required.h"
 #include "settings/hooks.h"
 #include "settings/spec.h"
 #include "signals/pid_signal.h"
@@ -311,6 +312,11 @@ static void pin_parts(struct dkr_container *c)
     dkr_parts_pin(c, prepare_container);
 }
 
+static void await_folders(struct dkr_container *c)
+{
+    dkr_folders_await(c, pin_parts);
+}
+
 static void on_hooks_done(struct dkr_container *c, const char *failure)
 {
     run(c, &(struct dkr_event){.type = DKR_EV_ANSWER,
@@ -341,7 +347,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         break;
     case DKR_FX_CREATE:
         dkr_filled_expect(c);
-        dkr_folders_await(c, pin_parts);
+        dkr_required_check(c, await_folders);
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:

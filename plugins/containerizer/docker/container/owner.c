@@ -13,6 +13,7 @@
 #include "containers/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
+#include "image_volumes.h"
 #include "images/codec_images.h"
 #include "images/names.h"
 #include "kit/alloc.h"
@@ -43,6 +44,7 @@ struct dkr_owner {
 
     char *image_id, *image_user;
     struct mu_strings image_volumes;
+    struct dkr_image_volumes kept;
     struct mu_strings
         warnings; /* that the worker must still write to the task's stderr */
     bool has_files;
@@ -71,6 +73,7 @@ static void owner_free(struct dkr_owner *o)
     free(o->image_id);
     free(o->image_user);
     mu_strings_release(&o->image_volumes);
+    dkr_image_volumes_release(&o->kept);
     mu_strings_release(&o->warnings);
     free(o->files.passwd);
     free(o->files.group);
@@ -98,6 +101,8 @@ static void owner_finish(struct dkr_owner *o)
         dkr_encode_user(&c->create_body, &o->user);
         dkr_encode_user(&c->bounded_body, &o->user);
     }
+    dkr_encode_binds(&c->create_body, &o->kept.binds);
+    dkr_encode_binds(&c->bounded_body, &o->kept.binds);
     c->owner = NULL;
     c->knows_user = true;
     owner_free(o);
@@ -342,28 +347,45 @@ static void create_reader(struct dkr_owner *o)
 
 /* ---- the image's user ---- */
 
-/* Returns true if there are warnings. */
-static bool warn_of_volumes(struct dkr_owner *o)
+static void warn_of_volumes(struct dkr_owner *o)
 {
     const struct mu_host *h = o->c->in->host;
+    size_t first = o->warnings.count;
     if (o->image_volumes.count > 0) {
-        dkr_submounts_find_hidden(o->c->create_body, &o->image_volumes, &o->warnings);
+        mu_auto_free char *body = plug_strdup(o->c->create_body);
+        dkr_encode_binds(&body, &o->kept.binds);
+        dkr_submounts_find_hidden(body, &o->image_volumes, &o->warnings);
     }
-    for (size_t i = 0; i < o->warnings.count; i++) {
+    for (size_t i = first; i < o->warnings.count; i++) {
         h->log(h, MU_WARN, DKR_HIDDEN_DATA_WARNING, "task=%s reason=%s", o->task->id.s,
                o->warnings.v[i]);
     }
-    return o->warnings.count > 0;
 }
 
-/* The masters judge a definition's labels, but do not see those of its image. Returns
- * true if there are warnings. */
-static bool review_image(struct dkr_owner *o, const struct dkr_reply *reply)
+static void on_volumes_prepared(void *arg, const struct dkr_event *failure)
+{
+    struct dkr_owner *o = arg;
+    if (failure != NULL) {
+        owner_fail(o, failure->outcome, failure->http_status, failure->text);
+        return;
+    }
+    warn_of_volumes(o);
+    if (o->warnings.count > 0 || may_be_of_task(o) || needs_handover(o)) {
+        const struct dkr_known_image *known = known_image(o);
+        o->has_files = known != NULL;
+        o->files = known != NULL ? copy_files(&known->files) : o->files;
+        look_up(o);
+    } else {
+        owner_finish(o);
+    }
+}
+
+/* The masters judge a definition's labels, but do not see those of its image. */
+static void review_image(struct dkr_owner *o, const struct dkr_reply *reply)
 {
     struct dkr_container *c = o->c;
-    bool warns = warn_of_volumes(o);
     if (!c->in->guards_traefik) {
-        return warns;
+        return;
     }
     (void)dkr_encode_unrouted(&c->bounded_body, reply->body, reply->len); /* as below */
     if (dkr_encode_unrouted(&c->create_body, reply->body, reply->len)) {
@@ -371,7 +393,6 @@ static bool review_image(struct dkr_owner *o, const struct dkr_reply *reply)
                        "Traefik ignores the labels of this image, until the service "
                        "itself has the label traefik.enable=true.");
     }
-    return o->warnings.count > 0;
 }
 
 /* See judge_present() in pulls.c, which has the last word. */
@@ -402,13 +423,11 @@ static void on_image_seen(void *arg, const struct dkr_reply *reply)
     } else if (dkr_decode_image_user(reply->body, reply->len, &o->image_id,
                                      &o->image_user, &o->image_volumes, &o->err) < 0) {
         owner_fail(o, DKR_UNREACHED, 0, o->err.text);
-    } else if (review_image(o, reply) || may_be_of_task(o) || needs_handover(o)) {
-        const struct dkr_known_image *known = known_image(o);
-        o->has_files = known != NULL;
-        o->files = known != NULL ? copy_files(&known->files) : o->files;
-        look_up(o);
     } else {
-        owner_finish(o);
+        review_image(o, reply);
+        o->kept = (struct dkr_image_volumes){
+            .c = o->c, .image_id = o->image_id, .done = on_volumes_prepared, .arg = o};
+        dkr_image_volumes_prepare(&o->kept, &o->image_volumes);
     }
 }
 

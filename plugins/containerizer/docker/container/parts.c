@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "apps/local_volume.h"
 #include "containers/volume_parts.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -27,12 +28,17 @@ struct dkr_pinning {
     char *directory;
     int status;
     struct mu_error err;
+    /* Only for dkr_parts_make(). `pin` is NULL if the engine gets the part's own path. */
+    dkr_part_cb cb;
+    void *arg;
+    char *part, *pin;
+    bool is_empty;
 };
 
 /* ---- on a worker ---- */
 
 /* Return a descriptor, or a negative errno. */
-static int open_part(const char *path)
+static int open_part(const char *path, bool creates)
 {
     const char *rest = plug_part_of(path);
     mu_auto_free char *volume = plug_copy(path, (size_t)(rest - path));
@@ -42,6 +48,9 @@ static int open_part(const char *path)
         mu_auto_free char *name = plug_copy(rest, strcspn(rest, "/"));
         rest += strlen(name);
         struct stat st;
+        if (creates) {
+            (void)mkdirat(fd, name, 0755); /* the next call reports a failure */
+        }
         int next = openat(fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         if (next < 0) {
             next = -errno;
@@ -58,14 +67,15 @@ static int open_part(const char *path)
 static int pin_part(const char *path, const char *pin)
 {
     struct stat st;
-    int fd = open_part(path);
+    int fd = open_part(path, false);
     if (fd < 0) {
         return fd;
     }
     mu_auto_free char *opened = plug_format("/proc/self/fd/%d", fd);
     bool is_done =
         fstat(fd, &st) == 0 &&
-        (S_ISDIR(st.st_mode) ? mkdir(pin, 0700) : mknod(pin, S_IFREG | 0600, 0)) == 0 &&
+        ((S_ISDIR(st.st_mode) ? mkdir(pin, 0700) : mknod(pin, S_IFREG | 0600, 0)) == 0 ||
+         errno == EEXIST) &&
         mount(opened, pin, NULL, MS_BIND | MS_REC, NULL) == 0;
     int rc = is_done ? 0 : -errno;
     plug_close(fd);
@@ -82,16 +92,45 @@ static void unpin_all(void *directory)
     (void)rmdir(directory);
 }
 
+/* A directory that exists has its tmpfs. */
+static int make_pin_directory(const char *directory)
+{
+    mu_auto_free char *parent =
+        plug_copy(directory, (size_t)(strrchr(directory, '/') - directory));
+    (void)mkdir(parent, 0700); /* the next call reports a failure */
+    if (mkdir(directory, 0700) < 0) {
+        return errno == EEXIST ? 0 : -errno;
+    }
+    if (mount("muster-parts", directory, "tmpfs", 0, "mode=0700") < 0) {
+        int rc = -errno;
+        (void)rmdir(directory); /* it is empty */
+        return rc;
+    }
+    return 0;
+}
+
+static void make_part(void *arg)
+{
+    struct dkr_pinning *p = arg;
+    struct stat st;
+    int fd = open_part(p->part, true);
+    p->status = fd >= 0 && fstat(fd, &st) == 0 && S_ISDIR(st.st_mode) ? 0 : -ENOTDIR;
+    plug_close(fd);
+    if (p->status == 0 && p->pin != NULL) {
+        p->status = make_pin_directory(p->directory);
+        p->status = p->status == 0 ? pin_part(p->part, p->pin) : p->status;
+    }
+    p->is_empty =
+        p->status == 0 && plug_is_empty_directory(p->pin != NULL ? p->pin : p->part);
+}
+
 static void pin_all(void *arg)
 {
     struct dkr_pinning *p = arg;
-    mu_auto_free char *parent =
-        plug_copy(p->directory, (size_t)(strrchr(p->directory, '/') - p->directory));
-    unpin_all(p->directory);   /* the create call is repeated after a pull */
-    (void)mkdir(parent, 0700); /* the next call reports a failure */
-    if (mkdir(p->directory, 0700) < 0 ||
-        mount("muster-parts", p->directory, "tmpfs", 0, "mode=0700") < 0) {
-        int rc = -errno;
+    unpin_all(p->directory); /* the create call is repeated after a pull */
+    p->status = make_pin_directory(p->directory);
+    if (p->status < 0) {
+        int rc = p->status;
         p->status = mu_fail(&p->err, rc, "%s: " PARTS_ADVICE, mu_strerror(rc));
     }
     for (size_t i = 0; p->status == 0 && i < p->task->container.volumes.count; i++) {
@@ -113,6 +152,7 @@ static void on_pinned(void *arg)
 {
     mu_auto_free struct dkr_pinning *p = arg;
     mu_auto_free char *directory = p->directory;
+    mu_auto_free char *part = p->part, *pin = p->pin;
     struct dkr_container *c = p->c;
     mu_task_info_unref(p->task);
     if (c == NULL) {
@@ -123,7 +163,10 @@ static void on_pinned(void *arg)
         return;
     }
     c->pinning = NULL;
-    if (p->status == 0) {
+    if (p->cb != NULL) {
+        const char *source = pin != NULL ? pin : part;
+        p->cb(p->arg, p->status == 0 ? source : NULL, p->is_empty);
+    } else if (p->status == 0) {
         p->next(c);
     } else {
         c->handle(c, &(struct dkr_event){.type = DKR_EV_ANSWER,
@@ -132,25 +175,43 @@ static void on_pinned(void *arg)
     }
 }
 
+static struct dkr_pinning *begin_pinning(struct dkr_container *c)
+{
+    c->pinning = PLUG_NEW(struct dkr_pinning);
+    *c->pinning =
+        (struct dkr_pinning){.in = c->in,
+                             .c = c,
+                             .id = c->id,
+                             .task = mu_task_info_ref(c->task),
+                             .directory = dkr_spec_pins(c->agent_label, c->id.s)};
+    return c->pinning;
+}
+
 void dkr_parts_pin(struct dkr_container *c, void (*next)(struct dkr_container *c))
 {
     bool has_parts = false;
     for (size_t i = 0; i < c->task->container.volumes.count; i++) {
         has_parts |= plug_part_of(c->task->container.volumes.v[i].host_path) != NULL;
     }
-    if (!has_parts || !c->in->guards_host) {
+    /* Once the user is known, the body also names the pins of dkr_parts_make(). */
+    if (!has_parts || !c->in->guards_host || c->knows_user) {
         next(c);
         return;
     }
-    c->pinning = PLUG_NEW(struct dkr_pinning);
-    *c->pinning =
-        (struct dkr_pinning){.in = c->in,
-                             .c = c,
-                             .id = c->id,
-                             .next = next,
-                             .task = mu_task_info_ref(c->task),
-                             .directory = dkr_spec_pins(c->agent_label, c->id.s)};
+    begin_pinning(c)->next = next;
     plug_jobs_work(&c->in->jobs, pin_all, on_pinned, c->pinning);
+}
+
+void dkr_parts_make(
+    struct dkr_container *c, const char *part, size_t number, dkr_part_cb cb, void *arg)
+{
+    struct dkr_pinning *p = begin_pinning(c);
+    p->cb = cb;
+    p->arg = arg;
+    p->part = plug_strdup(part);
+    p->pin =
+        c->in->guards_host ? plug_format("%s/image-%zu", p->directory, number) : NULL;
+    plug_jobs_work(&c->in->jobs, make_part, on_pinned, p);
 }
 
 void dkr_parts_cancel(struct dkr_container *c)

@@ -12,7 +12,14 @@
 
 /* Call `next`, perhaps inside this call, or answer the machine with a refusal. */
 void dkr_parts_pin(struct dkr_container *c, void (*next)(struct dkr_container *c));
-/* After this call, neither happens. */
+/* Create the directory `part` if it is missing, and pin it if the agent guards the host.
+ * `cb` runs later, and gets the path for the engine. That is NULL if the part leads
+ * through a link, or cannot be made or pinned. `number` differs for each part of a
+ * container. */
+typedef void (*dkr_part_cb)(void *arg, const char *source, bool is_empty);
+void dkr_parts_make(
+    struct dkr_container *c, const char *part, size_t number, dkr_part_cb cb, void *arg);
+/* After this call, no callback runs, and the machine gets no answer. */
 void dkr_parts_cancel(struct dkr_container *c);
 /* The container is removed. */
 void dkr_parts_unpin(const struct dkr_container *c);

@@ -108,6 +108,57 @@ static void append_to(json_t *object, const char *key, json_t *value)
     }
 }
 
+static void append_bind(json_t *root, const char *source, const char *target)
+{
+    append_to(
+        json_object_get(root, "HostConfig"), "Mounts",
+        json_pack("{s:s, s:s, s:s}", "Type", "bind", "Source", source, "Target", target));
+}
+
+char *dkr_encode_filler(const char *create_body,
+                        const char *image_id,
+                        const char *source,
+                        const char *target)
+{
+    mu_auto_free char *reader = dkr_encode_reader(create_body, image_id);
+    json_auto_t *root = json_loads(reader, 0, NULL);
+    json_t *host = json_object_get(root, "HostConfig");
+    if (source != NULL) {
+        append_bind(root, source, "/.muster-source");
+        /* See put_seeded() in settings/spec.c. */
+        append_to(host, "Mounts",
+                  json_pack("{s:s, s:s, s:{s:{s:s, s:{s:s, s:s, s:s}}}}", "Type",
+                            "volume", "Target", target, "VolumeOptions", "DriverConfig",
+                            "Name", "local", "Options", "type", "none", "o", "bind",
+                            "device", source));
+        return dump_body(root);
+    }
+    size_t i;
+    json_t *mount;
+    json_auto_t *real = json_loads(create_body, 0, NULL);
+    json_array_foreach (json_object_get(json_object_get(real, "HostConfig"), "Mounts"), i,
+                        mount) {
+        if (json_object_get(mount, "Source") == NULL &&
+            json_object_get(mount, "VolumeOptions") != NULL) {
+            append_to(host, "Mounts", json_incref(mount));
+        }
+    }
+    return dump_body(root);
+}
+
+void dkr_encode_binds(char **io_body, const struct mu_pairs *binds)
+{
+    if (*io_body == NULL || binds->count == 0) {
+        return;
+    }
+    json_auto_t *root = json_loads(*io_body, 0, NULL);
+    for (size_t i = 0; i < binds->count; i++) {
+        append_bind(root, binds->v[i].value, binds->v[i].key);
+    }
+    free(*io_body);
+    *io_body = dump_body(root);
+}
+
 void dkr_encode_user(char **io_body, const struct plug_user *user)
 {
     if (*io_body == NULL) {

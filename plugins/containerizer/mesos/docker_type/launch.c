@@ -137,6 +137,22 @@ static int compare_mounts(const void *a, const void *b)
     return (x->order > y->order) - (x->order < y->order);
 }
 
+static void plan_image_parts(struct mount_plan *p, const struct nat_container *c)
+{
+    struct mu_strings targets = {0};
+    struct mu_pairs parts = {0};
+    for (size_t i = 0; i < p->count; i++) {
+        mu_strings_add(&targets, p->v[i].target);
+    }
+    dkr_hidden_data_parts(c->task, &targets, &c->rootfs->volumes, &parts);
+    for (size_t i = 0; i < parts.count; i++) {
+        plan_mount(p, NAT_MOUNT_BIND | NAT_MOUNT_VISIBLE | NAT_MOUNT_SEEDED,
+                   parts.v[i].key, parts.v[i].value);
+    }
+    mu_pairs_release(&parts);
+    mu_strings_release(&targets);
+}
+
 /* Users read a task's output, and may have no access to the agent's log. */
 static void warn_of_hidden_data(const struct nat_container *c,
                                 const struct mount_plan *p,
@@ -180,6 +196,7 @@ put_mounts(const struct nat_container *c, const char *host_name, struct nat_out 
                          "");
         }
     }
+    plan_image_parts(&p, c);
     warn_of_hidden_data(c, &p, out);
     for (size_t i = 0; i < c->rootfs->volumes.count; i++) {
         plan_default(&p, NAT_MOUNT_ANONYMOUS | NAT_MOUNT_SEEDED, c->rootfs->volumes.v[i],

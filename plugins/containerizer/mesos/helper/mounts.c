@@ -45,6 +45,9 @@ open_source(const struct nat_spec *spec, const struct nat_entry *m, size_t place
         name_own_source(spec, place, path);
         return open(path, O_PATH | O_CLOEXEC);
     }
+    if ((m->flags & NAT_MOUNT_VISIBLE) != 0) {
+        return nat_volumes_make_part(spec, m->second);
+    }
     if ((m->flags & NAT_MOUNT_CREATES) == 0) {
         return open(m->second, O_PATH | O_CLOEXEC);
     }
@@ -141,6 +144,13 @@ int nat_mounts_prepare(const struct nat_spec *spec, int root, struct nat_fault *
         if (rc < 0) {
             return mount_fault(&m, -rc, fault);
         }
+        if ((m.flags & NAT_MOUNT_VISIBLE) != 0) {
+            int part = open_source(spec, &m, at);
+            if (part < 0) {
+                continue; /* the task finds its own file or link there */
+            }
+            close(part);
+        }
         rc = (m.flags & NAT_MOUNT_SEEDED) != 0 ? seed(spec, &m, at, root) : 0;
         if (rc < 0) {
             return nat_fault_set(fault, -rc, "copy the image's '%s' into its volume",
@@ -189,6 +199,9 @@ int nat_mounts_make(const struct nat_spec *spec, int root, struct nat_fault *fau
 {
     struct nat_entry m;
     for (size_t at = 0; nat_spec_next(spec, NAT_KEY_MOUNT, &at, &m);) {
+        if ((m.flags & NAT_MOUNT_VISIBLE) != 0) {
+            continue;
+        }
         int source = open_source(spec, &m, at);
         int rc = source < 0 ? -errno : attach(source, root, &m);
         plug_close(source);

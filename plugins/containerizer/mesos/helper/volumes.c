@@ -223,6 +223,21 @@ static void make_on_host(const char *path, char *part, size_t size)
     }
 }
 
+/* Open or create the directory `path` below `dir`, and follow no link. */
+static int make_below(const struct nat_spec *spec, const char *dir, const char *path)
+{
+    char last[NAME_MAX + 1];
+    int parent = walk_to(spec, dir, path, last, sizeof(last));
+    if (parent < 0) {
+        return -1;
+    }
+    int fd = step_into(spec, parent, last);
+    int err = errno;
+    close(parent);
+    errno = err;
+    return fd;
+}
+
 /* Open the host path. If it is relative, it is a directory below the sandbox, which is
  * created if it is missing. As under Docker, a container with an image also gets a
  * directory for a missing absolute path. */
@@ -244,17 +259,20 @@ int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume
         }
         return open(v->host, O_PATH | O_CLOEXEC);
     }
-    char last[NAME_MAX + 1];
     const char *path = find_owner(spec->sandbox, v->host, dir, sizeof(dir));
-    int parent = walk_to(spec, dir, path, last, sizeof(last));
-    if (parent < 0) {
+    return make_below(spec, dir, path);
+}
+
+int nat_volumes_make_part(const struct nat_spec *spec, const char *path)
+{
+    char volume[PATH_MAX];
+    const char *part = plug_part_of(path);
+    if (part == NULL || (size_t)(part - path) >= sizeof(volume)) {
+        errno = EINVAL;
         return -1;
     }
-    int fd = step_into(spec, parent, last);
-    int err = errno;
-    close(parent);
-    errno = err;
-    return fd;
+    (void)snprintf(volume, sizeof(volume), "%.*s", (int)(part - path), path); /* fits */
+    return make_below(spec, volume, part);
 }
 
 /* Open or create a mount point in the image. Refuse the root directory, because a volume

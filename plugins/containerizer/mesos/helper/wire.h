@@ -140,6 +140,9 @@ enum nat_mount_flags {
     NAT_MOUNT_READ_ONLY = 1u << 2,
     NAT_MOUNT_SEEDED = 1u << 3,  /* see seed.h */
     NAT_MOUNT_CREATES = 1u << 4, /* the source is like that of a NAT_KEY_VOLUME */
+    /* The source is a part that the container sees at the target through another mount.
+     * It is only created and seeded. */
+    NAT_MOUNT_VISIBLE = 1u << 5,
 };
 
 /* In the state directory of a container with NAT_DOCKER: a NAT_RECORD of the container's
