@@ -77,6 +77,8 @@ def an_open_cluster_becomes_managed(h1, h2):
     refused(h1, f"muster init --start --dir={h1.root}/other", "your own ZooKeeper", "leave out --dir")
     (h1.root / "etc/default/mesos-master").unlink()
 
+    for host in h1, h2:
+        host.run(f"mkdir -p {host.root}/etc/default; echo MUSTER_OPEN_CLUSTER=true >{host.root}/etc/default/muster")
     h1.run("systemctl start muster-master; systemctl start muster-agent")
     h2.run(f"echo master={h1.ip}:5050 >>{h2.config}/agent.conf; systemctl start muster-agent")
     wait(lambda: h1.run("muster node list", code=None).count("active") == 2, "the open cluster has two agents")
