@@ -220,6 +220,9 @@ def teardowns_failovers_and_updates_of_a_framework_work_with_a_driver():
             # The process ends right after its calls, without reading their answers.
             d.register()
             with connect(c.port) as s:
+                # A driver's connection is in use by then, so the master knows its user.
+                s.sendall(b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                s.recv(4096)
                 calls = [{"type": "REVIVE"}] * 100 + [{"type": "TEARDOWN"}]
                 s.sendall(b"".join(libprocess.request(d.process.address, d.master, "Call", encode("Call", {**x, "framework_id": d.info["id"]})) for x in calls))
             wait(lambda: framework(c, d) is None, "a TEARDOWN is handled although the driver has closed the connection")
