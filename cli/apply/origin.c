@@ -125,8 +125,7 @@ static bool ask_if_deleted(const struct origin_checkout *c, const char *name)
     /* A sparse checkout lacks files that git still has. An ignored file may have left git
      * only to stay private. */
     if (strncmp(name, "../", 3) == 0 || access(path, F_OK) == 0 ||
-        git_lists(c, CLI_GIT("ls-files", "--", path)) ||
-        git_ignores(c->root, path)) {
+        git_lists(c, CLI_GIT("ls-files", "--", path)) || git_ignores(c->root, path)) {
         return false;
     }
     /* Pipelines clone without history, so there the absence must be enough. */

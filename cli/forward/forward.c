@@ -288,9 +288,10 @@ static void accept_connections(struct forwarding *f, int listener)
         }
         bool is_allowed = cli_listeners_admit(fd);
         if (!is_allowed) {
-            say_trouble(f, "A connection was refused, because it is from another user, or "
-                           "its client had already exited. Only you and root may use "
-                           "this port.");
+            say_trouble(f,
+                        "A connection was refused, because it is from another user, or "
+                        "its client had already exited. Only you and root may use "
+                        "this port.");
         }
         if (is_allowed && f->current != NULL) {
             plug_tunnel_add(&f->current->tunnel, fd);
