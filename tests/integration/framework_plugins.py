@@ -129,7 +129,7 @@ def the_skeleton_and_the_apps_share_a_master_and_a_backup():
 
         # Only the app scheduler inherits the tasks of an app scheduler whose registry is lost.
         master.kill()
-        master.args = [w for w in master.args if not w.startswith(("--work_dir=", "--empty_registry="))]
+        master.args = [w for w in master.args if not w.startswith(("--work_dir=", "--empty_registry="))] + ["--registry=in_memory"]
         master.start()
         c.wait_ready()
         c.wait_subscribed("marathon", "skeleton")
