@@ -131,7 +131,7 @@ static const struct option option_table[] = {
      {"marathon_port", MU_FLAG_INT, 0, "8080", "PORT",
       "Port of the app scheduler's API. With 0, the system chooses a port, which is "
       "logged. If this flag is not given and the port is in use, muster master starts "
-      "without it, and takes it over only from another master."},
+      "anyway, and opens the port once it is free."},
      0,
      PORT_MAX},
     {MASTERS,

@@ -11,7 +11,6 @@ runtime_sources += files(
     'master_role.c',
     'own_machine.c',
     'plugin_life.c',
-    'port_mark.c',
     'process.c',
     'roles.c',
     'startup.c',

@@ -37,7 +37,6 @@
 #include "process/framework_role.h"
 #include "process/host_names.h"
 #include "process/local_gate.h"
-#include "process/port_mark.h"
 #include "process/startup.h"
 #include "process/version.h"
 #include "system/clock.h"
@@ -49,7 +48,6 @@
 #define HTTP_GRACE_MS 2000u
 #define SIGNAL_ECHO_MS 100u
 #define PORT_POLL_MS 200u
-#define PORT_ATTEMPTS 10u    /* a master that exits may lose its mark before its port */
 #define OWN_DESCRIPTORS 256u /* reserved for journals, plugins and child processes */
 #define CONNECTIONS_MIN 64u
 #define CONNECTIONS_MAX 250000u /* 100,000 agents have up to two connections each */
@@ -86,9 +84,7 @@ struct process {
     struct access_setup *access;
     struct local_gate *local_gate;
     struct certificates *certificates;
-    struct mu_timer *port_poll; /* runs while this master lacks its port or mark */
-    unsigned port_attempts;     /* how many more polls may try to take that port */
-    int port_mark_fd;           /* 0: none */
+    struct mu_timer *port_poll; /* runs while the Marathon port is taken */
     enum step step;
     bool stop_requested, was_signalled, gave_up;
     uint64_t signalled_ms; /* when the last signal arrived */
@@ -289,9 +285,6 @@ static void destroy_plugins(struct process *p)
     http_server_destroy(p->rt.http);
     rt_host_set_http_server(p->rt.services, NULL);
     p->rt.http = NULL;
-    if (p->port_mark_fd > 0) {
-        (void)close(p->port_mark_fd); /* nothing was written */
-    }
     local_gate_close(p->local_gate);
     access_setup_close(p->access);
     certificates_close(p->certificates);
@@ -496,45 +489,13 @@ static int listen_one(struct process *p,
     return mu_wrap(err, status, "--%s", place->flag);
 }
 
-/* Another master may still have the mark: it is stopping and has closed the port first,
- * or it listens at another address. */
-static void mark_port(void *arg)
-{
-    struct process *p = arg;
-    const struct mu_host *h = p->rt.host;
-    int fd = port_mark_open(p->rt.marathon_port);
-    p->port_mark_fd = fd > 0 ? fd : 0;
-    p->port_poll = fd < 0 ? h->timer_start(h, PORT_POLL_MS, mark_port, p) : NULL;
-}
-
 static int listen_on_marathon_port(struct process *p, struct mu_error *err)
 {
     const struct options *o = p->rt.options;
     const struct place usual = {"marathon", "marathon_port", o->marathon_ip,
                                 o->marathon_port,
                                 certificates_for_ports(p->certificates)};
-    int status = listen_one(p, &usual, &p->rt.marathon_port, err);
-    if (status == 0 && o->command == OPTIONS_MASTER) {
-        mark_port(p);
-    }
-    return status;
-}
-
-/* Only a master's port is taken over. Any other service may just be restarting. */
-static void look_for_port_mark(struct process *p)
-{
-    const struct mu_host *h = p->rt.host;
-    uint16_t port = p->rt.options->marathon_port;
-    if (!port_mark_exists(port)) {
-        return;
-    }
-    if (p->port_attempts == 0) {
-        h->log(h, MU_INFO,
-               "another master has the default of --marathon_port: taking it when that "
-               "master stops",
-               "port=%u", port);
-    }
-    p->port_attempts = PORT_ATTEMPTS;
+    return listen_one(p, &usual, &p->rt.marathon_port, err);
 }
 
 static void on_port_poll(void *arg)
@@ -542,15 +503,9 @@ static void on_port_poll(void *arg)
     struct process *p = arg;
     const struct mu_host *h = p->rt.host;
     struct mu_error err;
-    p->port_poll = NULL;
-    look_for_port_mark(p);
-    if (p->port_attempts > 0) {
-        p->port_attempts--;
-        if (listen_on_marathon_port(p, &err) == 0) {
-            return;
-        }
-    }
-    p->port_poll = h->timer_start(h, PORT_POLL_MS, on_port_poll, p);
+    p->port_poll = listen_on_marathon_port(p, &err) < 0
+                       ? h->timer_start(h, PORT_POLL_MS, on_port_poll, p)
+                       : NULL;
 }
 
 /* Command lines for Mesos name no Marathon port, so two masters of one host both want the
@@ -565,9 +520,9 @@ static int listen_or_wait_for_marathon_port(struct process *p, struct mu_error *
         return status;
     }
     h->log(h, MU_WARN,
-           "the default of --marathon_port is in use: starting without that port",
+           "the default of --marathon_port is in use: starting without that port, and "
+           "taking it as soon as it is free",
            "port=%u api_meanwhile_at_port=%u", o->marathon_port, p->rt.master_port);
-    look_for_port_mark(p);
     p->port_poll = h->timer_start(h, PORT_POLL_MS, on_port_poll, p);
     return 0;
 }

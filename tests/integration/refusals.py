@@ -6,7 +6,6 @@ import shutil
 import socket
 import subprocess
 import tempfile
-import time
 
 import cluster
 from cluster import Cluster, check, request, wait
@@ -145,34 +144,6 @@ def a_failed_start_of_muster_names_the_cause():
     check("nosuch" in text, "the error names the missing plugin", text[-400:])
 
 
-def a_master_takes_port_8080_only_from_a_master():
-    def holder():
-        line = subprocess.run(["ss", "-Hltnp", "sport = 8080"], capture_output=True, text=True, check=True).stdout
-        return next((m for m in masters if m.alive() and f"pid={m.popen.pid}," in line), None)
-
-    with tempfile.TemporaryDirectory() as work:
-        masters = first, second = [cluster.Process(["master", "--ip=127.0.0.1", "--port=0", "--registry=in_memory", f"--work_dir={work}/{name}"],
-                                                   pathlib.Path(work, f"{name}.log")) for name in ("first", "second")]
-        try:
-            with socket.create_server(("127.0.0.1", 8080)):
-                second.start()
-                wait(lambda: "starting without that port" in second.log.read_text(), "a master starts beside another service")
-            time.sleep(2)  # ten times the interval of the master's checks
-            check(second.alive() and holder() is None, "the port stays free while the service restarts")
-            first.start()
-            wait(lambda: holder() is first, "a master that starts takes the free port")
-            wait(lambda: "another master has" in second.log.read_text(), "the second master notices the first")
-            for old, new, end in (first, second, cluster.Process.stop), (second, first, cluster.Process.kill):
-                end(old)
-                wait(lambda: holder() is new, "the other master takes the port over")
-                old.log.unlink()
-                old.start()
-                wait(lambda: "another master has" in old.log.read_text(), "the restarted master notices the other")
-        finally:
-            for master in filter(cluster.Process.alive, masters):
-                master.kill()
-
-
 def a_full_disk_stops_changes_and_keeps_running_tasks():
     if os.geteuid() != 0:
         raise cluster.Failed("needs root, to mount a small file system")
@@ -265,4 +236,4 @@ def an_agent_with_a_full_disk_fails_new_tasks_with_the_reason():
 if __name__ == "__main__":
     cluster.main(bad_apps_are_refused_with_the_field_and_change_nothing, a_body_of_100_mb_is_refused_unread, failed_and_waiting_tasks_are_reported_with_the_reason,
                  a_second_process_on_the_same_work_dir_is_refused, a_failed_start_of_muster_names_the_cause, a_full_disk_stops_changes_and_keeps_running_tasks,
-                 an_agent_with_a_full_disk_fails_new_tasks_with_the_reason, a_master_takes_port_8080_only_from_a_master)
+                 an_agent_with_a_full_disk_fails_new_tasks_with_the_reason)
