@@ -61,7 +61,7 @@ void mrt_passwords_check(struct mrt_plan *p,
                          const struct mu_host *host,
                          struct mrt_notes *notes)
 {
-    void *instance;
+    void *instance = NULL;
     const struct plug_gateway_calls *gateways =
         host->find_interface != NULL
             ? host->find_interface(host, PLUG_GATEWAYS_INTERFACE, &instance)
