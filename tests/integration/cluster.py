@@ -113,6 +113,7 @@ class Process:
 
     def start(self):
         with open(self.log, "ab") as out:
+            self.log_offset = out.tell()  # where the lines of this run begin
             self.popen = subprocess.Popen([*self.prefix, MUSTER, *self.args], stdin=subprocess.DEVNULL, stdout=out, stderr=out)
         return self
 

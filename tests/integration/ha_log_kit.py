@@ -59,7 +59,7 @@ def logged(node, text):
 
 def votes(node, count):
     """Return true if the master has logged at least `count` times since its last start that it votes. Each of its replicated logs writes that line once."""
-    return node.log.read_text(errors="replace").rpartition(" starting command=")[2].count("this replica votes now") >= count
+    return node.log.read_bytes()[node.log_offset:].count(b"this replica votes now") >= count
 
 
 def metrics(node):
