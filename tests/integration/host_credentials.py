@@ -187,7 +187,8 @@ def a_removed_host_stays_out():
         for host in "m1", "a1", "a2":
             s.agent(host)
         s.wait_for(m1="own", a1="own", a2="own")
-        check("credential" not in str(s.get("/muster/status", "advice")), "a new cluster needs no advice")
+        advice = [text for text in s.get("/muster/status", "advice") or [] if not text.startswith("ZooKeeper holds")]
+        check("credential" not in str(advice), "a new cluster needs no advice on its hosts' credentials", advice)
         a_credential_opens_only_what_its_host_needs(s)
 
         s.run("backup", "save", str(s.root / "backup"))
