@@ -2,6 +2,7 @@
 #include "services/traffic/protocol.h"
 
 #include "apps/app_ports.h"
+#include "apps/compose_service.h"
 #include "services/traffic/labels.h"
 #include "services/traffic/public_ports.h"
 
@@ -11,8 +12,10 @@ struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index)
     for (size_t i = 0; i < app->exposed_count; i++) {
         const struct mu_exposed *e = &app->exposed[i];
         if (plug_exposed_port(app, e) == (int)index && !plug_exposes_udp(e)) {
+            bool is_http = e->protocol != NULL && strncmp(e->protocol, "http", 4) == 0;
             all.says_tcp |= e->protocol != NULL && strcmp(e->protocol, "tcp") == 0;
-            all.says_http |= e->protocol != NULL && strncmp(e->protocol, "http", 4) == 0;
+            all.says_http |= is_http;
+            all.says_http_without_host |= is_http && e->host == NULL;
             all.has_host |= e->host != NULL;
             all.has_public |= e->public_port != 0;
         }
@@ -81,4 +84,16 @@ enum plug_protocol plug_port_protocol(const struct mu_app *app, size_t index)
            : e.has_host                ? PLUG_HTTP_FOR_HOST
            : is_http                   ? PLUG_HTTP_FOR_VHOST
                                        : PLUG_TCP;
+}
+
+bool plug_port_is_http_inside(const struct mu_app *app, size_t index)
+{
+    enum plug_protocol protocol = plug_port_protocol(app, index);
+    if (protocol == PLUG_TCP || !plug_is_compose_service(app)) {
+        return protocol != PLUG_TCP;
+    }
+    /* An entry with a domain says only how the gateways reach the port. */
+    struct plug_exposure e = plug_exposure_of(app, index);
+    return e.says_http ? e.says_http_without_host || looks_like_http(app, index)
+                       : protocol == PLUG_HTTP;
 }

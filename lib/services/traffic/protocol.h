@@ -7,7 +7,7 @@
 
 /* What the entries of `expose` say about one port. */
 struct plug_exposure {
-    bool says_tcp, says_http, has_host, has_public;
+    bool says_tcp, says_http, says_http_without_host, has_host, has_public;
 };
 struct plug_exposure plug_exposure_of(const struct mu_app *app, size_t index);
 
@@ -18,8 +18,10 @@ enum plug_protocol {
     PLUG_HTTP_FOR_HOST,
     PLUG_HTTP_FOR_VHOST
 };
-/* Return the protocol between apps. The gateways speak HTTP to each port that has a
- * `host` in `expose`, even if this is PLUG_TCP. */
+/* The gateways speak HTTP to each port that has a `host` in `expose`, even if this is
+ * PLUG_TCP. */
 enum plug_protocol plug_port_protocol(const struct mu_app *app, size_t index);
+/* Whether other apps must speak HTTP too. No domain causes that in a Compose service. */
+bool plug_port_is_http_inside(const struct mu_app *app, size_t index);
 
 #endif

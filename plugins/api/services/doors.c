@@ -440,6 +440,8 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
             d.ports[i] = &s->ports[s->port_count++];
             d.ports[i]->id = plug_strdup(id.s);
             d.ports[i]->is_http = plug_port_protocol(app, i) != PLUG_TCP;
+            d.ports[i]->is_tcp_inside =
+                d.ports[i]->is_http && !plug_port_is_http_inside(app, i);
         }
     }
     /* The order is the precedence: expose, the defaults, the labels. */

@@ -49,6 +49,8 @@ static void connect_and_run(int n)
 
 #define SITE                                                                             \
     "'portDefinitions':[{'port':1,'name':'http'}],'expose':[{'host':'a.org'}],'labels':"
+#define OF_COMPOSE                                                                       \
+    "'portDefinitions':[{'port':1}],'labels':{'MUSTER_PORT_VARIABLES':'false'"
 
 static const struct {
     const char *members, *service, *problem;
@@ -69,6 +71,13 @@ static const struct {
      ", http tcp/http 9 a.org", NULL},
     {"'portDefinitions':[{'port':1}],'expose':[{'host':'a.org'},{'protocol':'http'}]",
      ", 0 http a.org 1", NULL},
+    {OF_COMPOSE "},'expose':[{'host':'a.org'}]", ", 0 tcp/http a.org 1", NULL},
+    {OF_COMPOSE "},'expose':[{'as':1},{'host':'a.org','protocol':'http'}]",
+     ", 0 tcp/http 1 a.org", NULL},
+    {OF_COMPOSE "},'expose':[{'as':1,'protocol':'http'},{'host':'a.org'}]",
+     ", 0 http 1 a.org", NULL},
+    {OF_COMPOSE ",'HAPROXY_GROUP':'ext','HAPROXY_0_VHOST':'a.org'}",
+     ", 0 tcp/http 1 :1@ a.org@", NULL},
     {"'portDefinitions':[{'port':1},{'port':2},{'port':3}],'healthChecks':[{'"
      "protocol':"
      "'MESOS_HTTP','portIndex':1},{'protocol':'HTTPS','portIndex':2}]",

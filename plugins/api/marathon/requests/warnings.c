@@ -211,11 +211,12 @@ host_warning(const struct mu_app *app, size_t index, const char **out_member)
     *out_member = protocol == PLUG_HTTP_FOR_HOST ? "expose" : "labels";
     /* A gateway has one protocol for a port, so "tcp" would be refused. */
     if (protocol == PLUG_HTTP_FOR_HOST && plug_exposure_of(app, index).has_public) {
-        return "has a 'host', so that port takes only HTTP/1, also from other apps and "
+        return "has a 'host', so that port takes only HTTP/1, also "
                "at its public port. Write 'protocol': 'http' to confirm that. For gRPC "
                "or TLS, give the host another port of the app.";
     }
-    if (!plug_port_at(app, index).has_tcp || !has_inner_address(app, index)) {
+    if (!plug_port_at(app, index).has_tcp || !has_inner_address(app, index) ||
+        !plug_port_is_http_inside(app, index)) {
         return NULL;
     }
     if (protocol == PLUG_HTTP_FOR_HOST) {
