@@ -12,7 +12,7 @@ import { withoutCommands, withoutForce } from "../../plugins/api/ui/page/text/co
 import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
 import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
-import { entryFor, hasDomain, hasRole, portsOf, withoutDomain } from "../../plugins/api/ui/page/text/domains";
+import { entryFor, hasDomain, hasRole, portsOf, siteOf, withoutDomain } from "../../plugins/api/ui/page/text/domains";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
 import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
@@ -400,5 +400,9 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(withoutDomain(web, "a.org"), [guarded, web.expose[1]]);
     assert.equal(withoutDomain({ expose: [web.expose[1]] }, "a.org/b"), null);
     assert.throws(() => withoutDomain(web, "label.org"), /Edit the service/);
+    const site = { host: "a.org", path: "/b", redirectFrom: ["www.a.org", "old.org"] };
+    assert.deepEqual(siteOf({ expose: [guarded, site] }, "old.org/b"), ["a.org/b", "www.a.org/b", "old.org/b"]);
+    assert.deepEqual(withoutDomain({ expose: [guarded, site] }, "www.a.org/b"), [guarded, { ...site, redirectFrom: ["old.org"] }]);
+    assert.deepEqual(withoutDomain({ expose: [{ host: "a.org", redirectFrom: ["www.a.org"] }] }, "www.a.org"), [{ host: "a.org" }]);
   }],
 ];

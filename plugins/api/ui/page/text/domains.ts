@@ -7,6 +7,7 @@ interface Entry {
   path?: string;
   protocol?: string;
   public?: number;
+  redirectFrom?: string[];
   roleCheck?: unknown;
 }
 
@@ -53,12 +54,22 @@ export function entryFor(app: Definition, { index, name }: Port, host: string): 
 
 const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "basicAuth"];
 
-/* The new value of `expose`. An entry that also has a public port or an inner one keeps those. */
+/* The entry's domain, and then the addresses that redirect to it. */
+const addressesOf = ({ host = "", path = "", redirectFrom = [] }: Entry): string[] => [host, ...redirectFrom].map((name) => hostOf(name + path));
+
+/* The addresses of the entry that has this one, with its domain first. */
+export const siteOf = (app: Definition, address: string): string[] | undefined => exposedOf(app).map(addressesOf).find((all) => all.includes(hostOf(address)));
+
+/* The new value of `expose`, without a redirect, or without a domain and its redirects. An entry that also has a public port or an inner one keeps those. */
 export function withoutDomain(app: Definition, address: string): Entry[] | null {
-  const isIt = ({ host = "", path = "" }: Entry) => hostOf(host + path) === hostOf(address);
-  if (!exposedOf(app).some(isIt)) throw new Error("This address comes from a label or a redirect. Edit the service to remove it.");
+  if (!siteOf(app, address)) throw new Error("This address comes from a label. Edit the service to remove it.");
   const rest = exposedOf(app).flatMap((entry): Entry[] => {
-    if (!isIt(entry)) return [entry];
+    const place = addressesOf(entry).indexOf(hostOf(address));
+    if (place < 0) return [entry];
+    if (place > 0) {
+      const { redirectFrom = [], ...others } = entry;
+      return [redirectFrom.length > 1 ? { ...others, redirectFrom: redirectFrom.filter((_, n) => n !== place - 1) } : others];
+    }
     const gone = entry.public === undefined ? [...OF_A_DOMAIN, "allowFrom"] : OF_A_DOMAIN;
     return "public" in entry || "as" in entry ? [Object.fromEntries(Object.entries(entry).filter(([key]) => !gone.includes(key)))] : [];
   });

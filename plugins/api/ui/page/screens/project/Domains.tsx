@@ -7,7 +7,7 @@ import { AdditionNote, ApplyNote } from "../../parts/applied";
 import { Card, Fold } from "../../parts/basics";
 import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
 import { useNameIn } from "../../parts/names";
-import { entryFor, exposedOf, hostOf, portsOf, withoutDomain } from "../../text/domains";
+import { entryFor, exposedOf, hostOf, portsOf, siteOf, withoutDomain } from "../../text/domains";
 import { nameOf } from "../../text/format";
 import { Address, ServiceProblems } from "../app/Addresses";
 import { Choice } from "../edit/fields";
@@ -42,11 +42,15 @@ function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; f
 
 /* `address` is a host name with any path. */
 function RemoveDomain({ app, address, onClose }: { app: string; address: string; onClose: () => void }) {
+  const { data, error } = useAnswer<AppPage>(`/muster/apps${inUrl(app)}`);
+  const [domain = hostOf(address), ...redirects] = siteOf(data?.definition ?? {}, address) ?? [];
   const run = (force: boolean) => changeMembers(app, (now) => ({ expose: withoutDomain(now, address) }), force);
   return (
-    <ChangeDialog title={`Remove ${address}?`} verb="Remove" isGrave run={run} done={`${address} is removed.`} onClose={onClose}>
-      <p>Visitors no longer reach {nameOf(app)} at this address.</p>
-      <ApplyNote id={app} removes={`domain ${hostOf(address)}`} />
+    <ChangeDialog title={`Remove ${address}?`} verb="Remove" isGrave isReady={data !== undefined} run={run} done={`${address} is removed.`} onClose={onClose}>
+      {domain === hostOf(address) ? <p>Visitors no longer reach {nameOf(app)} at this address.</p> : <p>This address no longer redirects to {domain}, which stays.</p>}
+      {domain === hostOf(address) && redirects.length > 0 && <p><b>This also removes the {redirects.length > 1 ? "redirects" : "redirect"} from {redirects.join(", ")}.</b></p>}
+      {error && <p className="problem" role="alert">{error.message}</p>}
+      <ApplyNote id={app} removes={`domain ${domain}`} />
     </ChangeDialog>
   );
 }
@@ -60,7 +64,7 @@ export function Domains({ id, apps, mayChange }: { id: string; apps: AppRow[]; m
   const outer = ["route", "public"].flatMap((kind) => all.filter(({ address }) => address.kind === kind));
   const inner = all.filter(({ address }) => address.kind === "inner" && address.served);
   const choices = apps.filter((app) => app.containers === undefined);
-  /* Only a service that is known to speak HTTP is proposed. A domain would break the port of a database. */
+  /* Only a service that is known to speak HTTP is proposed. */
   const first = [...outer, ...all].find(({ app, address }) => address.url !== undefined && choices.some((one) => one.id === app))?.app ?? "";
   const error = answers.find((answer) => answer.error)?.error;
   return apps.length === 0 ? null : (
