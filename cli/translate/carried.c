@@ -71,6 +71,25 @@ const json_t *cmp_carried_image(const struct cmp_apps *all,
     return facts == NULL ? cmp_stored(all, a) : NULL;
 }
 
+const json_t *cmp_carried_ports(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return json_object_get(json_object_get(cmp_stored(all, a), "container"),
+                           "portMappings");
+}
+
+bool cmp_was_guessed(const struct cmp_apps *all, const struct cmp_app *a, unsigned port)
+{
+    size_t i;
+    const json_t *declared, *description = cli_description(cmp_stored(all, a));
+    json_array_foreach (json_object_get(description, "ports"), i, declared) {
+        if (cli_integer(declared, "port") == port &&
+            !json_is_true(json_object_get(declared, "udp"))) {
+            return false;
+        }
+    }
+    return description != NULL;
+}
+
 const json_t *cmp_carried_files(const struct cmp_apps *all, const struct cmp_app *a)
 {
     return json_object_get(cmp_stored_task(all, a), "files");

@@ -35,6 +35,10 @@ const json_t *cmp_carried_networks(const struct cmp_apps *all, const struct cmp_
 const json_t *cmp_carried_image(const struct cmp_apps *all,
                                 const struct cmp_app *a,
                                 const json_t *facts);
+/* Its port mappings, or NULL. */
+const json_t *cmp_carried_ports(const struct cmp_apps *all, const struct cmp_app *a);
+/* Whether neither its file nor its image has declared this one of its TCP ports. */
+bool cmp_was_guessed(const struct cmp_apps *all, const struct cmp_app *a, unsigned port);
 
 /* Its `files`, and their entry at `target`. Both may be NULL. */
 const json_t *cmp_carried_files(const struct cmp_apps *all, const struct cmp_app *a);

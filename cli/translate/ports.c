@@ -10,6 +10,7 @@
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
 #include "cli/translate/networks.h"
+#include "cli/translate/postponed.h"
 #include "cli/translate/values.h"
 #include "os/beyond_posix.h"
 
@@ -345,9 +346,16 @@ static unsigned leading_port(const char *s)
 static void note_mention(struct mention_search *m,
                          const struct cmp_node *at,
                          struct cmp_app *other,
-                         unsigned port)
+                         unsigned number)
 {
-    add_app_port(other, (struct cmp_port){.number = port, .is_guessed = true});
+    const struct cmp_port port = {.number = number, .is_guessed = true};
+    /* The private network carries the port meanwhile, only without balancing it. */
+    bool may_wait = other->is_private && !other->is_job && number != 0 &&
+                    cli_find(cmp_carried_ports(m->all, other), "name",
+                             cmp_port_name(m->all->r, &port)) == NULL;
+    if (cmp_rides_along(m->all, other, !may_wait)) {
+        add_app_port(other, port);
+    }
     if (other == m->caller) {
         m->has_found_itself = true;
         return;
@@ -432,6 +440,33 @@ static void search_service(struct mention_search *m)
     }
 }
 
+static bool has_tcp_port(const struct cmp_app *a, unsigned number)
+{
+    for (size_t i = 0; i < a->ports.count; i++) {
+        if (a->ports.v[i].number == number && !a->ports.v[i].is_udp) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The end of a port's last mention is not worth a restart either. */
+static void keep_guessed_ports(struct cmp_apps *all, struct cmp_app *a)
+{
+    size_t i;
+    const json_t *mapping;
+    json_array_foreach (cmp_carried_ports(all, a), i, mapping) {
+        const struct cmp_port port = {.number =
+                                          (unsigned)cli_integer(mapping, "containerPort"),
+                                      .is_guessed = true};
+        if (cli_is(mapping, "name", cmp_port_name(all->r, &port)) &&
+            !has_tcp_port(a, port.number) && cmp_was_guessed(all, a, port.number) &&
+            !cmp_rides_along(all, a, false)) {
+            add_app_port(a, port);
+        }
+    }
+}
+
 /* While nobody can describe the image, the service keeps the ports that it has. */
 static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
 {
@@ -475,6 +510,12 @@ void cmp_ports_find(struct cmp_apps *all)
     }
     for (size_t i = 0; i < all->count; i++) {
         search_service(&(struct mention_search){all, names, &all->v[i], false});
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        /* The description lacks the ports that `x-muster` adds. */
+        if (cmp_get(all->v[i].service, "x-muster.container.portMappings") == NULL) {
+            keep_guessed_ports(all, &all->v[i]);
+        }
     }
     json_decref(names);
 }

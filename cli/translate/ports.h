@@ -3,7 +3,9 @@
  * In Compose, a service's name leads to all ports of its container. In Muster, only the
  * ports of the app are balanced and withdrawn, and outside the private network a name
  * leads to no others. Most files do not declare them. So this module also takes ports
- * from the values of other services, and from a list of well-known images. */
+ * from the values of other services, and from a list of well-known images. A change of
+ * ports restarts a service, so those that others mention come and go with its next
+ * restart (postponed.h). Only a new port outside the private network cannot wait. */
 #ifndef MU_CLI_TRANSLATE_PORTS_H
 #define MU_CLI_TRANSLATE_PORTS_H
 
