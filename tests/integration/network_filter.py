@@ -7,13 +7,16 @@ import errno
 import json
 import os
 import pathlib
+import re
 import select
 import shutil
+import signal
 import socket
 import struct
 import subprocess
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import cluster
@@ -354,6 +357,70 @@ def a_firewall_opens_nothing_and_is_named():
         w.b.start()
 
 
+def leaks(rows, servers):
+    """Begin the flows of all rows at once, and name those that reach a server. A row has the asker, its forged address or None, and the destination."""
+    with contextlib.ExitStack() as stack:
+        streams = {}
+        for asker, forged, ip, port in rows:
+            for protocol in "tcp", "udp":
+                s, text = stack.enter_context(asker.socket(protocol)), f"{asker.name} as {forged} -> {ip}:{port}/{protocol}"
+                s.setblocking(False)
+                if forged:
+                    s.setsockopt(socket.SOL_IP, IP_TRANSPARENT, 1)
+                    s.bind((forged, 0))
+                if protocol == "tcp":
+                    streams[s] = text
+                with contextlib.suppress(OSError):
+                    s.connect((ip, port))
+                    s.send(text.encode())
+        time.sleep(0.02)  # A veth delivers during the call, so only the servers' threads need time.
+        arrivals = [(server.heard.pop().decode(), server.name) for server in servers for _ in list(server.heard)]
+        for s, text in streams.items():
+            if s.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == b"\1":  # established
+                s.settimeout(10)
+                arrivals.append((text, hear(s)))
+    # Without translation, a service's address is one more address of the host.
+    return [f"{text}: {name}" for text, name in arrivals if "->" in text and not ("-> 198.18." in text and name == "host1")]
+
+
+def no_part_that_is_removed_opens_anything():
+    with world() as w:
+        a = w.a
+        hidden, apart = a.task("hidden", 6, "/shop/hidden open back"), a.task("apart", 7, "/shop/apart open")
+        a.send(hidden.lease, apart.lease, instance(hidden), service("/shop/hidden", "198.18.1.9", hidden.member))
+        servers = w.outside, a, w.vault, w.db, w.db2, hidden
+        forbidden = [*((asker, None, ip, port) for asker in (w.other, w.box, w.outside) for ip in (w.vault.address, VAULT) for port in (KNOWN, OTHER)),
+                     *((asker, w.audit.address, w.vault.address, KNOWN) for asker in (w.other, w.box, w.outside)),
+                     (apart, None, hidden.address, KNOWN), (w.other, None, w.db.address, OTHER), (w.jail, None, OUTSIDE, OTHER)]
+        to_host = [(w.jail, None, a.public, OTHER)]
+        allowed = [(w.web, "tcp", DB, OTHER, "db"), (w.web, "tcp", DB, KNOWN, "proxy"), (w.audit, "tcp", VAULT, OTHER, "vault"), (w.box, "tcp", w.web.address, KNOWN, "web"),
+                   (w.outside, "udp", a.public, OTHER, "host1"), (apart, "udp", w.web.address, KNOWN, "web"), (w.jail, "udp", hidden.address, OTHER, "hidden")]
+        expect(*allowed)
+        wait(lambda: len(leaks([(w.web, None, DB, OTHER)], servers)) == 2, "an allowed flow would count as a leak")
+
+        def rules():
+            tables = a.run("nft", "-s", "list ruleset ip").split("table ip ")
+            return sorted(line for table in tables if table.startswith("muster") for line in table.splitlines())
+        wait(lambda: "drop" in a.run("nft", "list chain ip muster prerouting"), "the table of services knows the private network")
+        a.run("nft", "flush ruleset")  # This empties the sets that the kernel fills.
+        wait(lambda: all(f"chain {name}" in "".join(rules()) for name in ("guard", "judge")), "the rules are back")
+        whole, found = rules(), []
+        parts = [(kind, part) for row in json.loads(a.run("nft", "-j", "list ruleset"))["nftables"] for kind, part in row.items()
+                 if kind in ("chain", "set", "map") and part["family"] == "ip" and part["table"] in ("muster", "muster-private") and (kind == "chain" or "elem" in part)]
+        if cluster.IS_SHORT:
+            parts = [(kind, part) for kind, part in parts if re.search("^(from_|to_member|judge|admit|sources|approve|pass$|refuse|members|internal|barred|servers)", part["name"])]
+        for removal in ["flush ruleset", *(f"{verb} table ip {name}" for verb in ("flush", "delete") for name in ("muster", "muster-private")),
+                        "add table ip muster-private { flags dormant; }", *(f"flush {kind} ip {part['table']} {part['name']}" for kind, part in parts)]:
+            a.driver.send_signal(signal.SIGSTOP)
+            a.run("nft", removal)
+            # Only nftables stands between a task and its own host.
+            found += [f"{removal}: {text}" for text in leaks(forbidden + (to_host if removal != "flush ruleset" else []), servers)]
+            a.driver.send_signal(signal.SIGCONT)
+            wait(lambda: rules() == whole, f"the rules are back after '{removal}'", 20)
+        check(not found, "nothing opens meanwhile", "\n".join(found))
+        expect(*allowed)
+
+
 def udp_ports_need_no_place():
     outside = Space("outside")
     outside.ip("link add lan up type bridge", f"addr add {OUTSIDE}/24 dev lan")
@@ -377,4 +444,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not all(map(shutil.which, ("nft", "iptables", "conntrack"))):
         print("skipped: this test needs nft, iptables, conntrack, and a network namespace of its own")
         sys.exit(77)
-    cluster.main(each_source_reaches_what_it_may, flows_follow_their_instances_and_tasks, a_firewall_opens_nothing_and_is_named, udp_ports_need_no_place)
+    cluster.main(each_source_reaches_what_it_may, flows_follow_their_instances_and_tasks, a_firewall_opens_nothing_and_is_named, no_part_that_is_removed_opens_anything,
+                 udp_ports_need_no_place)

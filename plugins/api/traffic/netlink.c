@@ -464,6 +464,66 @@ int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted)
     return ask_kernel(NETLINK_ROUTE, &r, NULL, NULL);
 }
 
+/* ---- transactions ---- */
+
+int trf_transactions_open(void)
+{
+    /* Each element of a script is a message. Only waiting messages take memory. */
+    const int bytes = 64 * 1024 * 1024;
+    const union {
+        struct sockaddr_nl netlink;
+        struct sockaddr any;
+    } at = {{.nl_family = AF_NETLINK, .nl_groups = 1u << (NFNLGRP_NFTABLES - 1)}};
+    int fd =
+        socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    if (fd < 0 || bind(fd, &at.any, sizeof(at.netlink)) < 0) {
+        int rc = -errno;
+        plug_close(fd);
+        return rc;
+    }
+    /* A smaller buffer only overflows sooner. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof(bytes));
+    return fd;
+}
+
+static void on_change(void *arg, uint16_t type, struct kernel_bytes payload)
+{
+    struct trf_transactions *t = arg;
+    struct nfgenmsg m;
+    /* Messages about chains, rules, sets and elements have their table there too. */
+    struct kernel_bytes name =
+        find_attribute(take_fixed(payload, &m, sizeof(m)), NFTA_TABLE_NAME);
+    if (NFNL_MSG_TYPE(type) == NFT_MSG_NEWGEN) { /* the end of a transaction */
+        t->is_counting = false;
+    } else if (!t->is_counting && name.len == strlen(t->table) + 1 &&
+               memcmp(name.data, t->table, name.len) == 0) {
+        t->is_counting = true;
+        t->count++;
+    }
+}
+
+void trf_transactions_read(struct trf_transactions *t)
+{
+    mu_auto_free char *data = mu_xalloc(ANSWER_BYTES);
+    ssize_t len;
+    while ((len = recv(t->fd, data, ANSWER_BYTES, 0)) > 0 ||
+           (len < 0 && errno == ENOBUFS)) {
+        t->has_gap |= len < 0;
+        struct nlmsghdr h;
+        for (ssize_t at = 0; at + (ssize_t)sizeof(h) <= len;
+             at += NLMSG_ALIGN(h.nlmsg_len)) {
+            memcpy(&h, data + at, sizeof(h));
+            if (h.nlmsg_len < sizeof(h) || h.nlmsg_len > len - at) {
+                break;
+            }
+            on_change(
+                t, h.nlmsg_type,
+                (struct kernel_bytes){data + at + sizeof(h), h.nlmsg_len - sizeof(h)});
+        }
+    }
+    t->is_counting &= !t->has_gap; /* the transaction's end may be lost */
+}
+
 /* ---- rules ---- */
 
 static void on_rule(void *arg, struct kernel_bytes payload)

@@ -57,6 +57,19 @@ struct trf_links {
 /* The caller frees out->v. */
 int trf_links_read(struct trf_links *out);
 
+/* The transactions that have changed the nftables tables of one name. */
+struct trf_transactions {
+    int fd; /* of trf_transactions_open() */
+    const char *table;
+    unsigned count;
+    bool has_gap;     /* the socket has overflowed */
+    bool is_counting; /* the transaction that is being read has changed such a table */
+};
+/* Return a socket that gets a message for each change of nftables, or an error. */
+int trf_transactions_open(void);
+/* Empty the socket. This does not block. */
+void trf_transactions_read(struct trf_transactions *t);
+
 /* The number of rules in this nftables table of the family ip. 0 if it does not exist. */
 int trf_rules_count(const char *table);
 int trf_chain_rules_count(const char *table, const char *chain);

@@ -8,6 +8,7 @@
 #include "kit/jobs.h"
 #include "private/layout.h"
 #include "program.h"
+#include "table_watch.h"
 
 #define RULES_TABLE "muster"
 /* nft runs a file as one transaction, so no packet sees the table missing. */
@@ -31,6 +32,7 @@ struct trf_network {
     void *arg;
     struct plug_jobs jobs;
     struct mu_timer *timer;
+    struct trf_table_watch *watch;
     struct mu_map literals; /* address and port -> struct literal_door */
     bool have_literals_changed, is_started, is_checking, is_closing;
     mu_cb closed_cb;
@@ -46,8 +48,9 @@ struct trf_network {
     bool has_private_network;
     bool has_new_rules; /* older flows may have missed them */
     int flows_status;
-    char *script; /* the one that is in effect */
-    int rule_count;
+    char *script;          /* the one that is in effect */
+    int rule_count;        /* -1: the script must run again */
+    unsigned script_count; /* of those that the watch has not been told of */
     int status;
     struct mu_error error;
 };
@@ -110,6 +113,9 @@ write_rules(const struct trf_network *n, const char *outer, struct mu_buf *out)
     if (n->has_private_network) {
         mu_buf_printf(out, "ip daddr %s ip daddr != %s meta mark & %d == 0 drop\n",
                       range.s, server.s, TRF_JUDGED_MARK);
+        /* No routing rule keeps an internal task from its host. */
+        mu_buf_printf(out, "iifname \"" PRV_LINK_PREFIX "*\" meta mark & %d == 0 drop\n",
+                      TRF_JUDGED_MARK);
     }
     mu_buf_printf(out,
                   "iifname \"" PRV_LINK_PREFIX "*\" meta mark & %d != 0 jump services\n"
@@ -183,6 +189,7 @@ static int put_in_place(struct trf_network *n, struct mu_error *err)
         if (rc < 0) {
             return rc;
         }
+        n->script_count++;
         free(n->script);
         n->script = mu_buf_take(&script);
         n->rule_count = trf_rules_count(RULES_TABLE);
@@ -263,10 +270,20 @@ static void on_check_due(void *arg);
 static void plan_check(struct trf_network *n)
 {
     if (n->is_started && !n->is_closing && !n->is_checking) {
+        if (trf_table_watch_saw_others(n->watch, n->script_count)) {
+            n->rule_count = -1;
+            n->must_look_closely = true;
+        }
+        n->script_count = 0;
+        bool is_due = n->have_literals_changed || n->must_look_closely;
         n->host->timer_cancel(n->host, n->timer);
-        n->timer = n->host->timer_start(n->host, n->have_literals_changed ? 0 : CHECK_MS,
-                                        on_check_due, n);
+        n->timer = n->host->timer_start(n->host, is_due ? 0 : CHECK_MS, on_check_due, n);
     }
+}
+
+static void on_table_changed(void *arg)
+{
+    plan_check(arg);
 }
 
 static void hand_over_literals(struct trf_network *n)
@@ -341,6 +358,7 @@ int trf_network_start(struct trf_network *n, struct mu_error *err)
 {
     hand_over_literals(n);
     n->must_look_closely = false;
+    n->watch = trf_table_watch_open(&n->jobs, RULES_TABLE, on_table_changed, n);
     n->status = put_in_place(n, &n->error);
     *err = n->error;
     n->is_started = true;
@@ -412,5 +430,6 @@ void trf_network_close(struct trf_network *n, mu_cb closed_cb, void *arg)
     n->closed_cb = closed_cb;
     n->closed_arg = arg;
     n->host->timer_cancel(n->host, n->timer);
+    trf_table_watch_close(mu_steal(&n->watch));
     plug_jobs_wait(&n->jobs, on_network_closed, n);
 }

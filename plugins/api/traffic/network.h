@@ -2,8 +2,8 @@
  *
  * A local route makes the whole range this host's. The nftables table "ip muster" sends
  * the traffic on to two private ports, so that ports 53 and 80 stay free. Only this host
- * and its containers get through. A worker looks every second whether route and rules
- * are still there, and puts them back. Loop thread only. */
+ * and its containers get through. A worker puts changed rules back at once, and a
+ * missing route within a second. Loop thread only. */
 #ifndef TRF_NETWORK_H
 #define TRF_NETWORK_H
 

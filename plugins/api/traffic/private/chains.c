@@ -21,6 +21,8 @@ enum { ALL_PORTS_MARK = TRF_JUDGED_MARK << 1 };
 #define TARGET_PORT "ct mark . ct original proto-dst"
 #define DOOR "ct original ip daddr . ct original proto-dst"
 #define TCP "meta l4proto tcp "
+#define APPROVE "meta mark set meta mark | $JUDGED"
+#define SEAL "0xffffffff" /* no member has this number */
 #define LEARNED "flags dynamic,timeout; size 65535; timeout"
 
 static const struct {
@@ -242,8 +244,10 @@ static const char *const filtering[] = {
     "  ct mark set 0",
     "  ct mark set ip daddr map @members",
     "  ct mark != 0 goto judge; }",
+    /* A service's packet comes back from to_member only if somebody has removed rules. */
     "chain from_task {",
     "  jump to_member",
+    "  ip daddr @services drop",
     "  ip daddr 127.0.0.11 goto pass",
     "  ip daddr 127.0.0.0/8 drop",
     "  ip daddr $SERVER " TCP_OR_UDP " th dport 53 goto pass",
@@ -259,6 +263,7 @@ static const char *const filtering[] = {
     "  goto unknown; }",
     "chain from_bridge {",
     "  jump to_member",
+    "  ip daddr @services drop",
     "  ip daddr $RANGE goto unknown",
     "  goto pass; }",
     /* The table may know the address when the sender tries again. */
@@ -269,6 +274,7 @@ static const char *const filtering[] = {
     /* This is svc_rule_between(). The sending host has judged a source in the tunnel that
      * is no known member: a host, a container on its bridges, or a new task. */
     "chain judge {",
+    "  ip saddr $RANGE fib saddr . iif oif missing drop", /* if `sources` is flushed */
     "  meta priority set ct mark map @policies",
     "  ct mark set 0",
     "  ct mark set ip saddr map @members",
@@ -283,13 +289,21 @@ static const char *const filtering[] = {
     "  ip daddr $SERVICES icmp type echo-request goto pass",
     "  goto refuse; }",
     "chain pass_all { meta mark set meta mark | $ALL_PORTS goto pass; }",
+    /* Two sets forbid something. Each has an element that shows that nobody has flushed it. */
+    "set internal { type mark; elements = { " SEAL " }; }",
+    "set barred { type mark . classid; elements = { " SEAL " . \"0:0\" }; }",
     "chain pass {",
-    "  ct mark set 0 meta priority set 0:0 meta mark set meta mark | $JUDGED accept; }",
+    "  ct mark set " SEAL " meta priority set 0:0",
+    "  ct mark @internal ct mark . meta priority @barred ct mark set 0 " APPROVE " accept",
+    "  drop; }",
     /* After all translation, only answers and host ports have come into the range without
-     * a verdict. The routing rules of filter.c ask for this mark. */
+     * a verdict. The routing rules of filter.c ask for this mark, so they drop a first packet
+     * that has missed its verdict. */
     "chain approve { type filter hook prerouting priority -90;",
-    "  ip saddr $RANGE meta mark set meta mark | $JUDGED accept",
-    "  ip daddr $RANGE meta mark set meta mark | $JUDGED; }",
+    "  ip saddr $RANGE ct status confirmed " APPROVE " accept",
+    "  ip daddr $RANGE ct status confirmed " APPROVE " accept",
+    "  ct original ip daddr $SERVICES accept",
+    "  ip daddr $RANGE ip saddr != $RANGE ct status dnat " APPROVE "; }",
 
     "chain forward { type filter hook forward priority -1000;",
     "  meta mark & $JUDGED == 0 goto foreign",

@@ -8,6 +8,7 @@
 #include "private/forwarding.h"
 #include "private/rules.h"
 #include "program.h"
+#include "table_watch.h"
 
 #define SCRIPT_MAX (SIZE_MAX / 2)
 
@@ -33,6 +34,7 @@ struct kernel_side {
 
     char *host_rules; /* the part of the script that depends on the host's links */
     int rule_count, iptables_count;
+    unsigned script_count; /* of those that the watch has not been told of */
     uint64_t passed, arrived_at_last_pass;
     uint64_t stuck, detours; /* the counters of those chains */
     bool has_new_detour;
@@ -48,6 +50,7 @@ struct prv_filter {
     void *arg;
     struct plug_jobs jobs;
     struct mu_timer *timer;
+    struct trf_table_watch *watch;
     uint64_t due_ms, slow_check_ms, detour_end_ms;
     struct prv_rules_options options;
     struct prv_rules *rules; /* NULL: it is made anew for the next script */
@@ -63,10 +66,12 @@ struct prv_filter {
 
 /* ---- on the worker ---- */
 
-static int run_nft(const char *script, struct mu_error *err)
+static int run_nft(struct kernel_side *k, const char *script)
 {
-    return trf_program_run((const char *const[]){"nft", "-f", "-", NULL}, script, NULL,
-                           err);
+    int rc = trf_program_run((const char *const[]){"nft", "-f", "-", NULL}, script, NULL,
+                             &k->error);
+    k->script_count += rc == 0;
+    return rc;
 }
 
 static char *format_host_rules(const struct kernel_side *k)
@@ -92,7 +97,7 @@ static int rewrite_tables(struct kernel_side *k)
                        "the kernel does not list its links. Check this host");
     }
     mu_auto_free char *script = plug_format("%s%s", k->change.script, k->host_rules);
-    int rc = run_nft(script, &k->error);
+    int rc = run_nft(k, script);
     k->rule_count = trf_rules_count(PRV_TABLE);
     k->passed = k->arrived_at_last_pass = 0;
     k->stuck = k->detours = 0;
@@ -103,14 +108,15 @@ static int rewrite_tables(struct kernel_side *k)
 /* Returns false if the tables must be rewritten. */
 static bool change_tables(struct kernel_side *k)
 {
-    /* A count of 0 after nft has succeeded means a flush in that very moment. */
+    /* The watch may be missing, or may have overflowed. A count of 0 after nft has
+     * succeeded means a flush in that very moment. */
     k->was_removed = k->rule_count <= 0 || trf_rules_count(PRV_TABLE) != k->rule_count;
     if (k->was_removed) {
         return false;
     }
     mu_auto_free char *host_rules = k->is_slow_check ? format_host_rules(k) : NULL;
     return (host_rules == NULL || strcmp(host_rules, k->host_rules) == 0) &&
-           (k->change.script[0] == '\0' || run_nft(k->change.script, &k->error) == 0);
+           (k->change.script[0] == '\0' || run_nft(k, k->change.script) == 0);
 }
 
 static void watch_firewalls(struct kernel_side *k)
@@ -161,8 +167,7 @@ static void remove_all(void *arg)
     struct kernel_side *k = arg;
     prv_forwarding_remove();
     prv_engine_rules_remove(&k->engine);
-    k->status =
-        trf_rules_count(PRV_TABLE) > 0 ? run_nft(PRV_DELETE_TABLES, &k->error) : 0;
+    k->status = trf_rules_count(PRV_TABLE) > 0 ? run_nft(k, PRV_DELETE_TABLES) : 0;
     k->guarded_range = (struct trf_range){0};
     k->is_walled = false;
 }
@@ -225,6 +230,26 @@ static void note_change(struct prv_filter *f)
     }
 }
 
+/* Returns whether the tables must be rewritten for that. The worker must not run. */
+static bool note_foreign_changes(struct prv_filter *f)
+{
+    struct kernel_side *k = &f->kernel;
+    bool is_changed =
+        trf_table_watch_saw_others(f->watch, k->script_count) && f->is_active;
+    k->script_count = 0;
+    k->must_rewrite |= is_changed;
+    k->was_removed |= is_changed;
+    return is_changed;
+}
+
+static void on_table_changed(void *arg)
+{
+    struct prv_filter *f = arg;
+    if (!f->is_working && note_foreign_changes(f)) {
+        note_change(f);
+    }
+}
+
 static char *format_problem(const struct kernel_side *k)
 {
     if (k->status < 0) {
@@ -275,6 +300,7 @@ static void on_applied(void *arg)
     if (f->is_closing) {
         return;
     }
+    (void)note_foreign_changes(f); /* the next line sees them */
     bool is_done = k->status == 0 && !k->must_rewrite;
     if (is_done && k->was_removed) {
         k->was_removed = false;
@@ -391,6 +417,7 @@ void prv_filter_set_gate(struct prv_filter *f, const struct prv_gate *gate)
 void prv_filter_start(struct prv_filter *f)
 {
     f->is_started = true;
+    f->watch = trf_table_watch_open(&f->jobs, PRV_TABLE, on_table_changed, f);
     plan(f, 0);
 }
 
@@ -503,5 +530,6 @@ void prv_filter_close(struct prv_filter *f, bool must_remove, mu_cb closed_cb, v
     f->closed_cb = closed_cb;
     f->closed_arg = arg;
     f->host->timer_cancel(f->host, mu_steal(&f->timer));
+    trf_table_watch_close(mu_steal(&f->watch));
     plug_jobs_wait(&f->jobs, on_filter_closed, f);
 }
