@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import tempfile
@@ -11,9 +12,9 @@ import tempfile
 import cluster
 import hosts
 from cluster import check, request, wait
-from private_kit import (KNOWN, KNOWN_PORTS, OTHER_PORTS, PRIVATE, RANGE, TCP, TUNNEL_PORT, UDP, PrivateHosts, Try, app, capture, check_tries, place_of_host,
-                         place_of_task)
-from services_kit import NAME_SERVER, OTHER_ADDRESS, OTHER_NAME, write_bridge
+from private_kit import (KNOWN, KNOWN_PORTS, OTHER_PORTS, PRIVATE, RANGE, TCP, TUNNEL_PORT, UDP, Place, PrivateHosts, Try, app, capture, check_tries,
+                         place_of_host, place_of_task)
+from services_kit import NAME_SERVER, OTHER_ADDRESS, OTHER_NAME, dig, write_bridge
 
 BRIDGE = {"networks": [{"mode": "container/bridge"}]}
 BACK = {"name": "back", "internal": True}
@@ -247,13 +248,37 @@ def it_outlives_masters_and_agents(c, places):
     check(not any(b"a secret of the tasks" in frame for frame in frames), "nothing leaves in plain text while the tunnel is gone")
 
 
+def a_slow_first_script_opens_nothing(c, agent, places):
+    """Docker starts its own containers at boot, and the proxy's connections count as the host's."""
+    slow = c.dir / "slow/nft"
+    slow.parent.mkdir()
+    slow.write_text(f"""#!/bin/bash
+        script=$(cat)
+        while [[ $script == *muster-private* && ! -e {slow}.go ]]; do sleep 0.1; done
+        exec {shutil.which("nft")} "$@" <<<"$script"\n""")
+    slow.chmod(0o755)
+    agent.host.run("sh", "-ec", """ip netns add early; ip link add early0 up type bridge; ip addr add 172.31.0.1/24 dev early0
+        ip link add early1 master early0 up type veth peer name eth0 netns early
+        ip -n early addr add 172.31.0.2/24 dev eth0; ip -n early link set eth0 up; ip -n early route add default via 172.31.0.1""")
+    early = Place("an early container", "/run/netns/early", "172.31.0.2")
+    agent.prefix = [*agent.host.prefix, "env", f"PATH={slow.parent}:{os.environ['PATH']}"]
+    agent.start()
+    agent.prefix = agent.host.prefix
+    check_tries(c.servers, [Try(place_of_host(agent.host), "/vault/peer", places["/vault/peer"].ip, TCP, 7000, True)])
+    closed = [(name, wait(lambda: dig(agent, full_name(name)), "the stored names are served")[0]) for name in ("/vault/db", "/vault/peer")]
+    check_tries(c.servers, [Try(early, name, ip, TCP, 7000, False) for name, ip in closed])
+    slow.with_suffix(".go").touch()
+    check_tries(c.servers, [Try(early, "/shop/db", dig(agent, full_name("/shop/db"))[0], TCP, 7000, True)])
+    hosts.run("ip", "netns", "delete", "early")
+
+
 def a_host_reboots_while_no_master_runs(c, places):
     agent = c.agents[2]
     agent.kill()
     cluster.kill(c.traffic_programs(agent) + cluster.processes_with(f"{c.dir}/{agent.name}/"))
     agent.host.close()
     agent.host.__init__(agent.host.number)
-    agent.start()
+    a_slow_first_script_opens_nothing(c, agent, places)
     check_tries(c.servers, [Try(c.stranger, "/shop/db", agent.ip, TCP, 8000, True)])
     for master in c.masters:
         master.start()

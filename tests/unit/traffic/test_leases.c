@@ -283,6 +283,25 @@ static void an_address_returns_after_its_task_its_link_and_its_rules(void **stat
     assert_int_equal(t->address, 256 + 2);
 }
 
+static void no_other_member_gets_an_address_that_a_stale_host_remembers(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < 253; i++) {
+        assert_int_equal(address_of(i), i + 2);
+    }
+    prv_leases_hold_back(w.l, w.th->host->wall_ms(w.th->host));
+    for (size_t i = 0; i < 100; i++) {
+        w.tasks[i].has_ended = true;
+    }
+    AWAIT(prv_leases_count(w.l, 0) == 153);
+    const struct task *other = ask(253, "/other/web open");
+    assert_in_range(address_of(254), 2, 101);
+    assert_true(waits_for(253, "held back"));
+    assert_int_equal(w.wanted_blocks, 2);
+    prv_leases_hold_back(w.l, 0);
+    AWAIT(other->has_lease);
+}
+
 static void the_next_agent_knows_the_leases_and_their_order(void **state)
 {
     (void)state;
@@ -322,6 +341,7 @@ int main(void)
         TEST(a_lease_waits_with_its_reason),
         TEST(a_link_is_connected_after_its_rules),
         TEST(an_address_returns_after_its_task_its_link_and_its_rules),
+        TEST(no_other_member_gets_an_address_that_a_stale_host_remembers),
         TEST(the_next_agent_knows_the_leases_and_their_order),
         TEST(links_keep_their_addresses_without_files),
     };

@@ -40,6 +40,7 @@ struct lease {
     enum lease_state state;
     /* All are NULL for a link whose task is unknown. */
     char *key, *member, *container;
+    char *last_member; /* NULL: not known */
     int64_t ended_ms;
     uint64_t change; /* the number of its last change of the filter */
     bool is_busy;    /* a worker writes its file, or connects its link */
@@ -74,6 +75,7 @@ struct prv_leases {
     struct mu_map by_address, by_key; /* the first owns the leases */
     struct lease_call *calls;         /* the oldest comes first */
     size_t wanted_blocks;
+    int64_t held_back_since_ms; /* see prv_leases_hold_back() */
     /* Numbers of changes of the filter: the last, the one that the running
      * prv_filter_sync() covers, and the last that is in effect. */
     uint64_t changed, syncing, synced;
@@ -142,14 +144,26 @@ size_t prv_leases_count(const struct prv_leases *l, uint32_t block)
     return count;
 }
 
-/* Peers and clients may remember an address, so the one that has rested longest wins. */
-static struct lease *choose_address(struct prv_leases *l)
+static bool is_held_back(const struct lease *s)
+{
+    return s->state == LEASE_FREE && s->l->held_back_since_ms != 0 &&
+           s->ended_ms >= s->l->held_back_since_ms;
+}
+
+/* Peers and clients may remember an address, so the one that has rested longest wins. But
+ * a member first takes back what is held back for it, or a crash loop would use up all.
+ */
+static struct lease *choose_address(struct prv_leases *l, const char *member)
 {
     struct lease *best = NULL;
     for (size_t i = 0; i < l->place.block_count * BLOCK_TASKS; i++) {
         uint32_t offset = FIRST_TASK + (uint32_t)(i % BLOCK_TASKS);
         struct lease *s = lease_at(l, l->blocks[i / BLOCK_TASKS].first + offset);
-        if (s->state == LEASE_FREE && !s->is_busy &&
+        if (is_held_back(s) && !s->is_busy && s->last_member != NULL &&
+            strcmp(s->last_member, member) == 0) {
+            return s;
+        }
+        if (s->state == LEASE_FREE && !s->is_busy && !is_held_back(s) &&
             (best == NULL || s->ended_ms < best->ended_ms)) {
             best = s;
         }
@@ -257,6 +271,7 @@ static void on_link_found(void *arg, uint32_t address)
 
 static void end_lease(struct lease *s)
 {
+    mu_text_set(&s->last_member, s->member);
     forget_holder(s);
     s->state = LEASE_ENDING;
     s->ended_ms = s->l->host->wall_ms(s->l->host);
@@ -297,7 +312,7 @@ static void on_sweep(void *arg)
 
 static void begin_lease(struct prv_leases *l, const struct lease_call *c)
 {
-    struct lease *s = choose_address(l);
+    struct lease *s = choose_address(l, c->member);
     if (s != NULL) {
         struct mu_container_id container = {0};
         (void)l->core->query(l->core, MU_Q_LOCAL_TASKS, c->task_id, on_task_of_call,
@@ -398,6 +413,9 @@ static void settle_blocks(struct prv_leases *l, size_t waiting)
     size_t used = waiting;
     for (size_t i = 0; i < l->place.block_count; i++) {
         used += prv_leases_count(l, l->blocks[i].first);
+    }
+    mu_map_foreach (e, &l->by_address) {
+        used += is_held_back(e->value);
     }
     size_t wanted = used == 0 ? 0 : (used + SPARE_ADDRESSES - 1) / BLOCK_TASKS + 1;
     wanted = wanted < SVC_BLOCKS_MAX ? wanted : SVC_BLOCKS_MAX;
@@ -509,8 +527,11 @@ static bool waits_for(void *instance, const char *key, struct mu_buf *text)
     } else if (s == NULL) {
         mu_buf_printf(text,
                       "an address of the private network: all %zu of this host are in "
-                      "use, and it has got no further block of --private_range",
-                      l->place.block_count * BLOCK_TASKS);
+                      "use%s, and it has got no further block of --private_range",
+                      l->place.block_count * BLOCK_TASKS,
+                      l->held_back_since_ms != 0
+                          ? " or held back while an unreachable agent's host still runs"
+                          : "");
     } else if (s->state == LEASE_UNSTORED && s->disk_status < 0) {
         mu_buf_printf(text, "the disk: its address cannot be stored in %s: %s", l->dir,
                       mu_strerror(s->disk_status));
@@ -579,6 +600,14 @@ void prv_leases_set_obstacle(struct prv_leases *l, const char *text)
     settle_soon(l);
 }
 
+void prv_leases_hold_back(struct prv_leases *l, int64_t since_ms)
+{
+    if (since_ms != l->held_back_since_ms) {
+        l->held_back_since_ms = since_ms;
+        settle_soon(l);
+    }
+}
+
 void prv_leases_stop(struct prv_leases *l, mu_cb stopped_cb, void *arg)
 {
     l->is_stopping = true;
@@ -597,8 +626,10 @@ void prv_leases_destroy(struct prv_leases *l)
         remove_call(c);
     }
     mu_map_foreach (e, &l->by_address) {
-        forget_holder(e->value);
-        free(e->value);
+        struct lease *s = e->value;
+        forget_holder(s);
+        free(s->last_member);
+        free(s);
     }
     mu_map_release(&l->by_address);
     mu_map_release(&l->by_key);

@@ -34,6 +34,10 @@ void prv_leases_start(struct prv_leases *l,
 void prv_leases_set_place(struct prv_leases *l, const struct prv_place *place);
 /* New leases wait for this phrase. NULL: they need not wait. May precede the start. */
 void prv_leases_set_obstacle(struct prv_leases *l, const char *text);
+/* Another host runs, but its table may be older than this wall-clock time. Its rules and
+ * its proxy would take an address that has become free since then for its former task. So
+ * only the same member gets such an address. 0: all hosts follow the leader. */
+void prv_leases_hold_back(struct prv_leases *l, int64_t since_ms);
 /* Count the leases in the block that begins here, or with 0 in all blocks. */
 size_t prv_leases_count(const struct prv_leases *l, uint32_t block);
 /* No event and no callback follows. Links and leases stay. */

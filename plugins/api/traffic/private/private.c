@@ -23,8 +23,9 @@ enum {
      * it is tried again quickly, and counts only if it lasts. */
     RETRY_MS = 100,
     PATIENCE_MS = 3000,
-    CONFIRM_MS = 30000, /* for the leader to confirm the reported blocks */
-    WITHDRAW_MS = 1000, /* for HAProxy to drop the private endpoints */
+    CONFIRM_MS = 30000,    /* for the leader to confirm the reported blocks */
+    WITHDRAW_MS = 1000,    /* for HAProxy to drop the private endpoints */
+    UNNOTICED_MS = 600000, /* for the leader to mark a silent agent as unreachable */
     TUNNEL_BUFFER_BYTES = 1024 * 1024,
     TEXT_MAX = 64 * 1024
 };
@@ -66,6 +67,8 @@ struct prv_network {
 
     struct prv_filter *filter;
     bool has_filter_started;
+    bool has_had_rules;     /* since this host has had its place */
+    int64_t stale_since_ms; /* see prv_leases_hold_back() */
     char *filter_problem;
     struct prv_drains drains;
     struct prv_paths *paths;
@@ -240,6 +243,14 @@ static void ask_engine(struct prv_network *n)
     }
 }
 
+/* Other hosts believe this one about a task that they do not know yet. So a stored or an
+ * older table, in which an address may have another owner, must judge no new task. */
+static bool follows_leader(const struct prv_network *n)
+{
+    return n->has_filter_started && n->table->feed != NULL &&
+           trf_feed_is_open(n->table->feed) && n->table->has_snapshot_ended;
+}
+
 static void update_report(struct prv_network *n)
 {
     const struct check *c = &n->check;
@@ -265,7 +276,7 @@ static void update_report(struct prv_network *n)
     if (obstacle == NULL && n->held.range.prefix_bits == 0) {
         obstacle = "the leader has no private network. Upgrade the masters, and start "
                    "them without --no-private_network";
-    } else if (obstacle == NULL && !n->has_filter_started) {
+    } else if (obstacle == NULL && !follows_leader(n)) {
         obstacle = "it waits for the leader's table of services";
     }
     prv_leases_set_obstacle(n->options.leases, obstacle);
@@ -445,18 +456,27 @@ static bool is_table_usable(const struct prv_network *n)
     return n->table->copy.is_complete && !n->table->is_behind;
 }
 
+/* Until the kernel has taken the rules, as after a boot, HAProxy would lead any container
+ * to a closed service. Later, network.c drops what they have not judged. */
+static bool lacks_first_rules(const struct prv_network *n)
+{
+    return n->options.service_range.prefix_bits != 0 &&
+           n->check.routes.guarded.prefix_bits != 0 && !n->has_had_rules;
+}
+
+static bool expects_first_rules(const struct prv_network *n)
+{
+    return lacks_first_rules(n) && n->has_filter_started && n->filter_problem == NULL;
+}
+
 static void settle_place(struct prv_network *n)
 {
     const struct check *c = &n->check;
     bool is_guarded = c->routes.guarded.prefix_bits != 0;
     const struct prv_holdings held = is_guarded ? n->held : (struct prv_holdings){0};
-    /* If the kernel has never taken the rules, HAProxy would lead any container to a
-     * closed service. Later, network.c drops what they have not judged. */
-    bool is_open = n->filter_problem != NULL &&
-                   n->options.service_range.prefix_bits != 0 &&
-                   trf_routing_rules_read() == 0;
-    trf_table_set_private_range(n->table,
-                                is_open ? (struct trf_range){0} : c->routes.guarded);
+    n->has_had_rules = is_guarded && (n->has_had_rules || trf_routing_rules_read() != 0);
+    trf_table_set_private_range(n->table, lacks_first_rules(n) ? (struct trf_range){0}
+                                                               : c->routes.guarded);
     if (!n->is_owner) {
         return;
     }
@@ -472,6 +492,9 @@ static void settle_place(struct prv_network *n)
         n->placed_mtu = c->mtu;
         const struct prv_place place = prv_place_of(&held, c->mtu);
         prv_filter_set_place(n->filter, is_guarded ? &place : NULL);
+        if (lacks_first_rules(n)) {
+            prv_filter_sync(n->filter, on_news, n);
+        }
         prv_leases_set_place(n->options.leases, is_guarded ? &place : NULL);
         n->host->log(n->host, MU_INFO, "this host's place in the private network",
                      "address=%s blocks=%zu mtu=%u",
@@ -554,6 +577,31 @@ static bool note_outcome(const struct prv_network *n, struct outcome *o)
     return o->status < 0 && o->status != MU_E_NOT_FOUND && !has_lasted(n, o);
 }
 
+/* The leader lists no agent that it has marked as unreachable. That agent's host stays a
+ * peer, and its tasks and proxies go on with their last table. */
+static bool has_stale_peer(const struct prv_network *n)
+{
+    for (size_t i = 0; i < n->check.plan.peer_count; i++) {
+        const char *id = n->check.plan.peers[i]->id;
+        mu_auto_free char *agent = plug_format("agent:%s", id + strlen(SVC_PEER_PREFIX));
+        if (mu_map_get(&n->table->copy.table.nodes, agent) == NULL &&
+            !prv_paths_is_silent(n->paths, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void settle_stale_peers(struct prv_network *n)
+{
+    if (!has_stale_peer(n)) {
+        n->stale_since_ms = 0;
+    } else if (n->stale_since_ms == 0) {
+        n->stale_since_ms = n->host->wall_ms(n->host) - UNNOTICED_MS;
+    }
+    prv_leases_hold_back(n->options.leases, n->stale_since_ms);
+}
+
 static void on_check_done(void *arg)
 {
     struct prv_network *n = arg;
@@ -571,6 +619,7 @@ static void on_check_done(void *arg)
     if (c->has_sessions) {
         prv_paths_take_sessions(n->paths, &c->plan, c->sessions);
     }
+    settle_stale_peers(n);
     update_report(n);
     bool is_awake = n->held.count > 0;
     if (is_awake != (n->watch >= 0)) {
@@ -578,7 +627,8 @@ static void on_check_done(void *arg)
         n->watch = is_awake ? prv_routes_watch() : -1;
     }
     must_retry = must_retry && is_awake;
-    if (!must_retry) { /* a lasting failure must not keep the other apps closed */
+    /* A lasting failure must not keep the other apps closed. */
+    if (!must_retry && !expects_first_rules(n)) {
         trf_table_await_tunnel(n->table, false);
     }
     n->inspect_ms =
@@ -748,7 +798,8 @@ static void resume(struct prv_network *n)
         c->must_inspect = true;
         check_routes(c);
         settle_place(n);
-        trf_table_await_tunnel(n->table, c->plan.peer_count > 0);
+        trf_table_await_tunnel(n->table,
+                               c->plan.peer_count > 0 || expects_first_rules(n));
     }
     on_news(n);
 }
