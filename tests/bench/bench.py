@@ -16,7 +16,7 @@ import children  # noqa: E402  these need the changed sys.path
 import meter  # noqa: E402
 import ratios  # noqa: E402
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "isolation", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
 # These run only if they are named. "scale" includes the three behind it, and repeats rows of SECTIONS.
 LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",
@@ -36,7 +36,7 @@ WRAPPERS = {  # sections that need a server: the wrapper that starts the server,
     "large_table": (["with-own-network"], "no network can be made here (needs root)"),  # a part of "services"
 }
 WRAPPERS["network"] = (["with-dockerd", INTEGRATION / "with-zookeeper", "1"], "no hosts can be made here (needs root, docker.io and zookeeper)")
-WRAPPERS["https"] = WRAPPERS["waits.shop"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
+WRAPPERS["https"] = WRAPPERS["isolation"] = WRAPPERS["waits.shop"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
 WRAPPERS["compose_builds"] = WRAPPERS["deploy_costs"] = WRAPPERS["image_change"] = WRAPPERS["native_host"] = WRAPPERS["waits"] = WRAPPERS["engine"]
 WRAPPERS["everyday"] = WRAPPERS["engine"]
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
