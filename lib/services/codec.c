@@ -36,6 +36,8 @@ static const char *const line_types[] = {
     [SVC_LINE_SITE] = "site",
     [SVC_LINE_EJECTION] = "ejection",
     [SVC_LINE_TCP_COUNTS] = "tcp_counts",
+    [SVC_LINE_CALL] = "call",
+    [SVC_LINE_ALL_CALLS] = "all_calls",
 };
 static const char *const path_states[] = {
     [SVC_PATH_UNKNOWN] = "unknown",           [SVC_PATH_GOOD] = "good",
@@ -406,7 +408,11 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     plug_kv_optional(&w, "name", s->name);
     plug_kv_optional(&w, "address", s->address);
     plug_kv_optional(&w, "member", s->member);
-    put_flag(&w, "closed", s->is_closed);
+    /* A host of 0.6.0 knows only "closed". It must not refuse an exempt caller. */
+    put_flag(&w, "closed",
+             s->is_closed || (s->is_of_project && s->exempt_callers.count == 0));
+    put_flag(&w, "project", s->is_of_project);
+    put_texts(&w, "exempt", &s->exempt_callers);
     put_texts(&w, "reachable_from", &s->reachable_from);
     put_texts(&w, "aliases", &s->aliases);
     put_number(&w, "slow_ms", s->slow_ms);
@@ -445,6 +451,8 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     s->address = copy_text(o, "address", svc_is_virtual_ip, bad);
     s->member = copy_text(o, "member", svc_is_member, bad);
     s->is_closed = get_flag(o, "closed", bad);
+    s->is_of_project = get_flag(o, "project", bad);
+    copy_texts(o, "exempt", svc_is_id, &s->exempt_callers, bad);
     copy_texts(o, "reachable_from", svc_is_id, &s->reachable_from, bad);
     copy_texts(o, "aliases", svc_is_name, &s->aliases, bad);
     s->slow_ms =
@@ -832,7 +840,7 @@ int svc_decode_line(const char *text,
                     type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
                     type == SVC_LINE_ASK || type == SVC_LINE_TOLD ||
                     type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS ||
-                    type == SVC_LINE_TCP_COUNTS);
+                    type == SVC_LINE_TCP_COUNTS || type == SVC_LINE_ALL_CALLS);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);

@@ -88,7 +88,15 @@ enum svc_line_type {
 
     /* From a host; service_id; requests: new connections to its TCP ports; bad: those
      * that have reached no instance. */
-    SVC_LINE_TCP_COUNTS
+    SVC_LINE_TCP_COUNTS,
+
+    /* From a host; id: an app, a job or SVC_BRIDGES; service_id: a service of another
+     * project. passes: a connection has needed an exemption (reach.h). Otherwise it was
+     * refused. */
+    SVC_LINE_CALL,
+    /* From the leader; probe: report the calls up to now. The host repeats this line when
+     * it has done so. */
+    SVC_LINE_ALL_CALLS
 };
 
 enum svc_path {

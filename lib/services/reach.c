@@ -123,10 +123,19 @@ static bool is_listed(const char *from, const struct mu_strings *groups)
     return false;
 }
 
-enum svc_rule
-svc_rule_between(const char *from, const char *to, const struct svc_service *service)
+bool svc_has_group(const char *id, const char *group, size_t len)
 {
-    bool is_own = from != NULL && to != NULL && svc_is_in_group_of(from, to);
+    return svc_group_len(id) == len && memcmp(id, group, len) == 0;
+}
+
+static enum svc_rule rule_of_kind(const char *from,
+                                  const char *to,
+                                  const struct svc_service *service,
+                                  bool is_of_project)
+{
+    bool is_own = from != NULL && to != NULL &&
+                  (is_of_project ? svc_has_group(from, to, svc_group_len(to))
+                                 : svc_is_in_group_of(from, to));
     if (is_own && share_segment(from, to)) {
         return SVC_RULE_OWN_GROUP;
     }
@@ -139,13 +148,36 @@ svc_rule_between(const char *from, const char *to, const struct svc_service *ser
     if (from != NULL && svc_member_is_internal(from)) {
         return SVC_RULE_NO_WAY_OUT;
     }
-    if (to == NULL || (service != NULL && !service->is_closed)) {
+    if (to == NULL || (service != NULL && !service->is_closed && !is_of_project)) {
         return SVC_RULE_OPEN;
     }
     if (service == NULL || !is_listed(from, &service->reachable_from)) {
         return SVC_RULE_NOT_LISTED;
     }
     return from != NULL ? SVC_RULE_LISTED : SVC_RULE_OPEN;
+}
+
+bool svc_needs_exemption(const char *from,
+                         const char *to,
+                         const struct svc_service *service)
+{
+    bool is_exempt = false;
+    for (size_t k = 0; service != NULL && k < service->exempt_callers.count; k++) {
+        const char *group = service->exempt_callers.v[k];
+        is_exempt |=
+            svc_has_group(from != NULL ? from : SVC_BRIDGES, group, strlen(group));
+    }
+    return is_exempt && service->is_of_project &&
+           svc_access_of(rule_of_kind(from, to, service, false)) >
+               svc_access_of(rule_of_kind(from, to, service, true));
+}
+
+enum svc_rule
+svc_rule_between(const char *from, const char *to, const struct svc_service *service)
+{
+    return rule_of_kind(from, to, service,
+                        service != NULL && service->is_of_project &&
+                            !svc_needs_exemption(from, to, service));
 }
 
 enum svc_access svc_access_of(enum svc_rule rule)

@@ -2,11 +2,19 @@
  * hosts turn them into those of nftables and into answers of the name server.
  *
  * A `member` is the value of the label MU_LABEL_MEMBER (<muster/network.h>), such as
- * "/shop/db internal back". Tasks with the same member have the same rights. No I/O. */
+ * "/shop/db internal back". Tasks with the same member have the same rights.
+ *
+ * An app is open to other groups unless it `is_closed`, and its own group includes the
+ * groups below it. A service that `is_of_project` is always closed, also to the groups
+ * below its project. Its `exempt_callers` are groups that reach it as if it were an app.
+ * No I/O. */
 #ifndef MU_SERVICES_REACH_H
 #define MU_SERVICES_REACH_H
 
 #include "services/table.h"
+
+/* In place of a caller's id or group: all containers outside the private network. */
+#define SVC_BRIDGES "bridge"
 
 enum svc_access { SVC_NO_PORT, SVC_KNOWN_PORTS, SVC_ALL_PORTS };
 
@@ -30,6 +38,8 @@ bool svc_is_in_group_of(const char *from, const char *to);
 
 /* The length of the own group with which this id, member or shared network begins. */
 size_t svc_group_len(const char *id);
+/* Whether the id or member has exactly the own group `group`, which has `len` bytes. */
+bool svc_has_group(const char *id, const char *group, size_t len);
 /* A member may end with shared networks, such as "/shop/back". Return the first one
  * behind `at`, or NULL. It ends at a blank. `at` is the member, or an earlier result. */
 const char *svc_next_shared(const char *at);
@@ -40,5 +50,9 @@ const char *svc_next_shared(const char *at);
 enum svc_rule
 svc_rule_between(const char *from, const char *to, const struct svc_service *service);
 enum svc_access svc_access_of(enum svc_rule rule);
+/* Whether `from` would reach fewer ports if it were no exempt caller. */
+bool svc_needs_exemption(const char *from,
+                         const char *to,
+                         const struct svc_service *service);
 
 #endif

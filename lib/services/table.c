@@ -71,18 +71,24 @@ static bool same_port(const struct svc_port *a, const struct svc_port *b)
     return is_same;
 }
 
+bool svc_same_policy(const struct svc_service *a, const struct svc_service *b)
+{
+    return plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
+           mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
+           a->is_of_project == b->is_of_project &&
+           mu_strings_equal(&a->exempt_callers, &b->exempt_callers);
+}
+
 static bool same_service(const struct svc_service *a, const struct svc_service *b)
 {
     bool is_same =
         plug_same_text(a->name, b->name) && plug_same_text(a->address, b->address) &&
         a->port_count == b->port_count && a->udp_port_count == b->udp_port_count &&
-        mu_strings_equal(&a->aliases, &b->aliases) &&
-        plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
+        mu_strings_equal(&a->aliases, &b->aliases) && svc_same_policy(a, b) &&
         a->slow_ms == b->slow_ms && a->version == b->version &&
         a->has_release == b->has_release && a->direct_peers == b->direct_peers &&
         a->direct_clients == b->direct_clients &&
-        a->prefers_own_host == b->prefers_own_host &&
-        mu_strings_equal(&a->reachable_from, &b->reachable_from);
+        a->prefers_own_host == b->prefers_own_host;
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
         is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
                   a->udp_ports[k].port == b->udp_ports[k].port &&
@@ -111,6 +117,8 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->prefers_own_host = s->prefers_own_host;
     mu_strings_copy(&c->aliases, &s->aliases);
     mu_strings_copy(&c->reachable_from, &s->reachable_from);
+    c->is_of_project = s->is_of_project;
+    mu_strings_copy(&c->exempt_callers, &s->exempt_callers);
     c->udp_port_count = s->udp_port_count;
     c->udp_ports = mu_xcalloc(s->udp_port_count, sizeof(*c->udp_ports));
     for (size_t k = 0; k < s->udp_port_count; k++) {
@@ -155,6 +163,7 @@ void svc_service_destroy(struct svc_service *s)
     free(s->udp_ports);
     mu_strings_release(&s->aliases);
     mu_strings_release(&s->reachable_from);
+    mu_strings_release(&s->exempt_callers);
     free(s->member);
     free(s->ports);
     free(s->id);

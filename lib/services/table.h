@@ -100,6 +100,8 @@ struct svc_service {
     char *member;
     bool is_closed;
     struct mu_strings reachable_from;
+    bool is_of_project;
+    struct mu_strings exempt_callers;
     uint32_t slow_ms; /* a later answer counts as slow; 0: MU_SLOW_MS */
     uint64_t version; /* of the instances that fit its definition; 0: not known */
     bool has_release; /* hosts report its requests each second */
@@ -109,6 +111,8 @@ struct svc_service {
     bool prefers_own_host; /* a gateway gives direct clients to its own instances */
 };
 bool svc_has_role_check(const struct svc_service *s);
+/* Whether the same callers reach both. */
+bool svc_same_policy(const struct svc_service *a, const struct svc_service *b);
 
 enum svc_state {
     /* The leader cannot tell. A copy of the table keeps the state that it has for this

@@ -588,6 +588,42 @@ uint64_t trf_packets_count(const char *table, const char *chain)
     return be64toh(count);
 }
 
+struct pair_walk {
+    void (*cb)(void *arg, uint32_t first, uint32_t second);
+    void *arg;
+};
+
+static void on_pairs(void *arg, struct kernel_bytes payload)
+{
+    const struct pair_walk *w = arg;
+    struct nfgenmsg m;
+    struct kernel_bytes rest =
+        find_attribute(take_fixed(payload, &m, sizeof(m)), NFTA_SET_ELEM_LIST_ELEMENTS);
+    for (struct kernel_bytes e; (e = find_attribute(rest, NFTA_LIST_ELEM)).len > 0;) {
+        uint32_t pair[2];
+        (void)take_fixed(
+            find_attribute(find_attribute(e, NFTA_SET_ELEM_KEY), NFTA_DATA_VALUE), pair,
+            sizeof(pair)); /* absent: 0 */
+        w->cb(w->arg, ntohl(pair[0]), ntohl(pair[1]));
+        /* A list of attributes needs no padding behind it. */
+        rest.len -= (size_t)(e.data + e.len - rest.data);
+        rest.data = e.data + e.len;
+    }
+}
+
+int trf_pairs_each(const char *table,
+                   const char *set,
+                   void (*cb)(void *arg, uint32_t first, uint32_t second),
+                   void *arg)
+{
+    const struct nfgenmsg m = {.nfgen_family = NFPROTO_IPV4};
+    struct kernel_request r = new_request(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETSETELEM,
+                                          NLM_F_DUMP, &m, sizeof(m));
+    add_attribute(&r, NFTA_SET_ELEM_LIST_TABLE, table, strlen(table) + 1);
+    add_attribute(&r, NFTA_SET_ELEM_LIST_SET, set, strlen(set) + 1);
+    return ask_kernel(NETLINK_NETFILTER, &r, on_pairs, &(struct pair_walk){cb, arg});
+}
+
 /* ---- tracked flows ---- */
 
 struct flow_search {

@@ -78,6 +78,12 @@ int trf_ipv6_rules_count(const char *table);
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
 
+/* Call cb for each element of a set whose type is a pair of addresses. */
+int trf_pairs_each(const char *table,
+                   const char *set,
+                   void (*cb)(void *arg, uint32_t first, uint32_t second),
+                   void *arg);
+
 /* A rule of `ip rule`. Ours have the priorities from this one on, before those of VPNs.
  */
 enum { TRF_FIRST_ROUTING_RULE = 60 };

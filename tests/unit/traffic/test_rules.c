@@ -11,6 +11,7 @@
 #include "addresses.h"
 #include "base/alloc.h"
 #include "base/prng.h"
+#include "kit/texts.h"
 #include "private/rules.h"
 #include "services/reach.h"
 
@@ -29,6 +30,8 @@ static const char *const ways[] = {"open",
                                    "internal x /networks/a /shop/back",
                                    "open y /shop/eu/default /solo/back"};
 static const char *const groups[] = {"/", "/shop", "/ops", "/shop/web", "/solo"};
+static const char *const callers[] = {SVC_BRIDGES, "/shop/eu", "/ops", "/shopping",
+                                      "/solo"};
 
 struct world {
     struct svc_table table;
@@ -135,8 +138,101 @@ static enum svc_access judge(const struct world *w, uint32_t from, uint32_t to)
            : look(w, "internal", member, NULL)            ? SVC_NO_PORT
            : from != 0 && look(w, "public", policy, NULL) ? SVC_ALL_PORTS
            : look(w, "open", policy, NULL)                ? SVC_KNOWN_PORTS
+           : look(w, "exempt", member, policy)            ? SVC_KNOWN_PORTS
                                                           : SVC_NO_PORT;
 }
+
+/* ---- the policy as the manual states it, without services/reach.h ---- */
+
+struct party {
+    char id[32], group[32];
+    bool is_internal;
+    struct mu_strings segments, networks; /* as written; with their groups */
+};
+
+static struct party party_of(const char *member)
+{
+    struct party p = {0};
+    mu_auto_free char *copy = mu_xstrdup(member);
+    char *rest = copy;
+    (void)snprintf(p.id, sizeof(p.id), "%s", strsep(&rest, " "));
+    memcpy(p.group, p.id, sizeof(p.id));
+    if (strrchr(p.group, '/') != p.group) {
+        *strrchr(p.group, '/') = '\0';
+    }
+    p.is_internal = strcmp(strsep(&rest, " "), "internal") == 0;
+    do {
+        const char *word = rest != NULL ? strsep(&rest, " ") : "default";
+        mu_auto_free char *own = mu_xasprintf("%s/%s", p.group, word);
+        mu_strings_add(&p.segments, word);
+        mu_strings_add(&p.networks, word[0] == '/' ? word : own);
+    } while (rest != NULL);
+    return p;
+}
+
+static bool is_below(const char *id, const char *group)
+{
+    size_t len = strlen(group);
+    return len == 1 || (strncmp(id, group, len) == 0 && strchr("/", id[len]) != NULL);
+}
+
+static bool overlap(const struct mu_strings *a, const struct mu_strings *b)
+{
+    bool found = false;
+    for (size_t i = 0; i < a->count; i++) {
+        found |= plug_is_listed(b, a->v[i]);
+    }
+    return found;
+}
+
+static enum svc_access model_access(const struct party *from,
+                                    const struct party *to,
+                                    const struct svc_service *s,
+                                    bool is_project)
+{
+    bool is_closed = s == NULL || s->is_closed || is_project;
+    if (from == NULL) {
+        bool is_public = s != NULL && plug_is_listed(&s->reachable_from, "/");
+        return !is_closed || is_public ? SVC_KNOWN_PORTS : SVC_NO_PORT;
+    }
+    if (overlap(&from->networks, &to->networks)) {
+        return SVC_ALL_PORTS;
+    }
+    if (is_project ? strcmp(from->group, to->group) == 0
+                   : is_below(from->id, to->group)) {
+        return overlap(&from->segments, &to->segments) ? SVC_ALL_PORTS : SVC_NO_PORT;
+    }
+    if (from->is_internal) {
+        return SVC_NO_PORT;
+    }
+    for (size_t i = 0; s != NULL && i < s->reachable_from.count; i++) {
+        if (is_below(from->id, s->reachable_from.v[i])) {
+            return SVC_ALL_PORTS;
+        }
+    }
+    return is_closed ? SVC_NO_PORT : SVC_KNOWN_PORTS;
+}
+
+/* from NULL: a container on a bridge. An exempt caller keeps what it had with an app. */
+static enum svc_access
+model(const char *from, const char *to, const struct svc_service *s)
+{
+    struct party p[2] = {party_of(to), party_of(from != NULL ? from : to)};
+    const struct party *caller = from != NULL ? &p[1] : NULL;
+    enum svc_access access = model_access(caller, p, s, s != NULL && s->is_of_project);
+    if (s != NULL &&
+        plug_is_listed(&s->exempt_callers, from != NULL ? caller->group : SVC_BRIDGES)) {
+        enum svc_access former = model_access(caller, p, s, false);
+        access = former > access ? former : access;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        mu_strings_release(&p[i].segments);
+        mu_strings_release(&p[i].networks);
+    }
+    return access;
+}
+
+/* ---- random tables ---- */
 
 static struct svc_service *new_service(size_t app, const char *way)
 {
@@ -215,6 +311,10 @@ static void change_something(struct world *w)
         while (s->is_closed && draw(w, 2) == 0) {
             mu_strings_add(&s->reachable_from, groups[draw(w, MU_COUNT_OF(groups))]);
         }
+        s->is_of_project = draw(w, 2) == 0;
+        while (s->is_of_project && draw(w, 2) == 0) {
+            mu_strings_add(&s->exempt_callers, callers[draw(w, MU_COUNT_OF(callers))]);
+        }
         svc_table_put_service(&w->table, s);
     } else if (kind == 2) {
         svc_table_remove_service(&w->table, apps[app]);
@@ -258,11 +358,14 @@ static void check_destination(const struct world *w, uint32_t to)
     }
     const struct svc_service *s =
         mu_map_get_len(&w->table.services, member, svc_member_id_len(member));
-    assert_int_equal(judge(w, 0, to), svc_access_of(svc_rule_between(NULL, member, s)));
-    for (uint32_t from = FIRST_TASK; from < FIRST_TASK + ADDRESSES; from++) {
-        if (member_at(w, from) != NULL) {
-            assert_int_equal(judge(w, from, to), svc_access_of(svc_rule_between(
-                                                     member_at(w, from), member, s)));
+    /* The address below the first task stands for a bridge. */
+    for (uint32_t from = FIRST_TASK - 1; from < FIRST_TASK + ADDRESSES; from++) {
+        const char *caller = from >= FIRST_TASK ? member_at(w, from) : NULL;
+        if (caller != NULL || from < FIRST_TASK) {
+            enum svc_access expected = model(caller, member, s);
+            assert_int_equal(judge(w, caller != NULL ? from : 0, to), expected);
+            assert_int_equal(svc_access_of(svc_rule_between(caller, member, s)),
+                             expected);
         }
     }
 }

@@ -59,6 +59,12 @@ static const char *const good_lines[] = {
     "{'type':'problem','id':'p','service':'/a','text':'It is taken.'}\n",
     "{'type':'connections','id':'f/t','open':1}\n",
     "{'type':'applied','n':9}\n",
+    /* A host of 0.6.0 reads only `closed`. */
+    "{'type':'service','id':'/a/b','member':'/a/b open','closed':true,'project':true,"
+    "'ports':[]}\n",
+    "{'type':'service','id':'/a/b','member':'/a/b open','project':true,"
+    "'exempt':['/c','bridge'],'ports':[]}\n",
+    "{'type':'call','id':'/c/d','service':'/a/b','passes':true}\n",
 };
 
 static void each_line_is_written_as_it_was_read(void **state)

@@ -13,6 +13,11 @@
 /* Append this on a host that forwards only for the private network. */
 #define PRV_BE_NO_ROUTER "add rule ip " PRV_TABLE " foreign drop\n"
 
+/* The set of the recent connections that calls.h watches, as "client . server". The chain
+ * counts its new elements. */
+#define PRV_CALLS "calls"
+#define PRV_NEW_CALLS "new_calls"
+
 /* HAProxy lets a connection wait this long for a service's next instance. */
 enum { PRV_GAP_MS = 10000 };
 
@@ -30,6 +35,7 @@ enum prv_set {
     PRV_INTERNAL, /* the members without a way out */
     PRV_FRIENDS,  /* member . policy: all ports */
     PRV_BARRED,   /* member . policy: no port, because of the segments */
+    PRV_EXEMPT,   /* member . policy: svc_needs_exemption(). The member 0 is a bridge */
     PRV_PUBLIC,   /* the policies that list "/" */
     PRV_OPEN,     /* the policies whose known ports are open to others */
     PRV_KNOWN,    /* address . protocol . port */

@@ -488,6 +488,11 @@ void prv_filter_instance(struct prv_filter *f,
     }
 }
 
+const char *prv_filter_member_at(const struct prv_filter *f, uint32_t address)
+{
+    return f->rules != NULL ? prv_rules_member_at(f->rules, address) : NULL;
+}
+
 void prv_filter_sync(struct prv_filter *f, mu_cb cb, void *arg)
 {
     f->waiters =

@@ -46,6 +46,8 @@ void prv_filter_service(struct prv_filter *f,
 void prv_filter_instance(struct prv_filter *f,
                          const struct svc_instance *before,
                          const struct svc_instance *after);
+/* See prv_rules_member_at(). */
+const char *prv_filter_member_at(const struct prv_filter *f, uint32_t address);
 /* cb runs when all earlier changes are in effect. While the kernel refuses them, it
  * waits. It does not run after prv_filter_close(). */
 void prv_filter_sync(struct prv_filter *f, mu_cb cb, void *arg);

@@ -10,6 +10,7 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
+#include "private/calls.h"
 #include "private/drains.h"
 #include "private/paths.h"
 #include "private/routes.h"
@@ -71,6 +72,7 @@ struct prv_network {
     int64_t stale_since_ms; /* see prv_leases_hold_back() */
     char *filter_problem;
     struct prv_drains drains;
+    struct prv_calls calls;
     struct prv_paths *paths;
     struct trf_program *program;
     struct plug_jobs jobs, program_jobs;
@@ -447,6 +449,7 @@ static void settle_ownership(struct prv_network *n)
                                                    &n->table->public_ports, on_detour});
         }
         prv_drains_begin(&n->drains, n->table, n->filter);
+        prv_calls_begin(&n->calls, n->table, n->filter, o->service_range);
         prv_leases_start(o->leases, n->core, n->dir, n->filter, &events, n);
     }
 }
@@ -708,6 +711,7 @@ static void on_service_changed(void *arg,
     if (n->filter != NULL) {
         prv_filter_service(n->filter, before, after);
         prv_drains_service(&n->drains, before, after);
+        prv_calls_service(&n->calls, before, after);
     }
 }
 
@@ -766,7 +770,10 @@ static void on_leader_line(void *arg, const struct svc_line *line)
     if (line->type == SVC_LINE_END) {
         n->confirm_ms = n->host->now_ms(n->host) + CONFIRM_MS;
         prv_drains_report_again(&n->drains);
+        prv_calls_report_all(&n->calls, 0);
         on_news(n);
+    } else if (line->type == SVC_LINE_ALL_CALLS) {
+        prv_calls_report_all(&n->calls, line->probe);
     } else if (line->type == SVC_LINE_PROBE) {
         prv_paths_probe(n->paths, line->probe, &n->table->copy.table);
         mu_map_foreach (e, &n->table->copy.table.nodes) {
@@ -858,6 +865,7 @@ static void on_all_closed(void *arg)
     void *cb_arg = n->closed_arg;
     prv_tunnel_release(&c->tunnel);
     prv_drains_release(&n->drains);
+    prv_calls_release(&n->calls);
     plug_close(n->lock);
     plug_close(n->watch);
     void *const memory[] = {c->sessions,
@@ -917,6 +925,8 @@ void prv_network_close(struct prv_network *n, bool must_end, mu_cb closed_cb, vo
     if (n->filter != NULL) {
         plug_jobs_begin(&n->jobs);
         prv_drains_close(&n->drains, on_job_closed, n);
+        plug_jobs_begin(&n->jobs);
+        prv_calls_close(&n->calls, on_job_closed, n);
     }
     prv_leases_stop(n->options.leases, on_leases_stopped, n);
 }

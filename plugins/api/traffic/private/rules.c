@@ -61,6 +61,7 @@ struct app {
 struct address {
     const char *ip;
     char *lease, *last_member;
+    char *last_caller; /* as last_member, but it outlasts a lease */
     struct mu_map instances;
     struct member *member;
     struct holdings holdings;
@@ -76,6 +77,7 @@ struct prv_rules {
     struct prv_rules_options o;
     struct mu_map sets[PRV_SET_COUNT], touched[PRV_SET_COUNT]; /* key -> element */
     struct mu_map policies, members, scopes, apps, addresses;
+    struct mu_map numbered; /* a member's number -> struct member */
     struct mu_map changed_apps, changed_addresses, apps_in_gap, ended;
     struct mu_map mute_agents, poor_agents; /* sets of ids */
     struct mu_map silent;                   /* address -> struct silent_instance */
@@ -164,6 +166,10 @@ set_pair(struct prv_rules *r, const struct member *m, const struct policy *p, bo
         enum prv_set set = rule == SVC_RULE_OTHER_SEGMENT ? PRV_BARRED : PRV_FRIENDS;
         get_element(r, set, key, "")->users = exists;
     }
+    if (svc_needs_exemption(m->text, p->member, &p->service)) {
+        mu_auto_free char *key = plug_format("%s . %s", m->id.s, p->id.s);
+        get_element(r, PRV_EXEMPT, key, "")->users = exists;
+    }
 }
 
 /* Let either a member or a policy enter or leave a scope, and set its pairs there. */
@@ -227,6 +233,10 @@ static void set_policy_pairs(struct prv_rules *r, struct policy *p, bool exists)
         const char *listed = p->service.reachable_from.v[i];
         set_in_scope(r, listed, strlen(listed), NULL, p, exists);
     }
+    for (size_t i = 0; i < p->service.exempt_callers.count; i++) {
+        const char *exempt = p->service.exempt_callers.v[i];
+        set_in_scope(r, exempt, strlen(exempt), NULL, p, exists);
+    }
 }
 
 static struct policy *ref_policy(struct prv_rules *r, const struct member *m)
@@ -239,9 +249,12 @@ static struct policy *ref_policy(struct prv_rules *r, const struct member *m)
     MU_AUTO_BUF(key, SCRIPT_MAX);
     mu_buf_append(&key, id,
                   slash != NULL && slash != id ? (size_t)(slash - id) : strlen(id));
-    mu_buf_printf(&key, "%s\n%d", m->text + strlen(id), s->is_closed);
+    mu_buf_printf(&key, "%s\n%d%d", m->text + strlen(id), s->is_closed, s->is_of_project);
     for (size_t i = 0; s->is_closed && i < s->reachable_from.count; i++) {
         mu_buf_printf(&key, "\n%s", s->reachable_from.v[i]);
+    }
+    for (size_t i = 0; i < s->exempt_callers.count; i++) {
+        mu_buf_printf(&key, "\nexempt %s", s->exempt_callers.v[i]);
     }
     struct policy *p = mu_map_get(&r->policies, mu_buf_str(&key));
     if (p == NULL) {
@@ -253,7 +266,11 @@ static struct policy *ref_policy(struct prv_rules *r, const struct member *m)
         p->member = plug_strdup(m->text);
         p->service.is_closed = s->is_closed;
         mu_strings_copy(&p->service.reachable_from, &s->reachable_from);
-        if (svc_rule_between(NULL, m->text, s) == SVC_RULE_OPEN) {
+        p->service.is_of_project = s->is_of_project;
+        mu_strings_copy(&p->service.exempt_callers, &s->exempt_callers);
+        if (svc_needs_exemption(NULL, m->text, s)) {
+            hold(r, &p->holdings, PRV_EXEMPT, "", "0 . %s", p->id.s);
+        } else if (svc_rule_between(NULL, m->text, s) == SVC_RULE_OPEN) {
             hold(r, &p->holdings, PRV_OPEN, "", "%s", p->id.s);
             p->is_public = s->is_closed;
         }
@@ -275,6 +292,7 @@ static void unref_policy(struct prv_rules *r, struct policy *p)
     drop_holdings(r, &p->holdings);
     (void)mu_map_remove(&r->policies, p->key);
     mu_strings_release(&p->service.reachable_from);
+    mu_strings_release(&p->service.exempt_callers);
     free(p->member);
     free(p);
 }
@@ -301,6 +319,7 @@ static void set_member(struct prv_rules *r, struct member **at, const char *text
         m = PLUG_NEW(struct member);
         m->text = mu_map_add(&r->members, text, m);
         (void)snprintf(m->id.s, sizeof(m->id.s), "%u", ++r->last_number);
+        mu_map_put(&r->numbered, m->id.s, m);
         m->app = touch_app(r, id);
         mu_map_put(&m->app->members, text, m);
         set_member_pairs(r, m, true);
@@ -314,6 +333,7 @@ static void set_member(struct prv_rules *r, struct member **at, const char *text
         set_member_pairs(r, old, false);
         drop_holdings(r, &old->holdings);
         (void)mu_map_remove(&touch_app(r, old->app->id)->members, old->text);
+        (void)mu_map_remove(&r->numbered, old->id.s);
         (void)mu_map_remove(&r->members, old->text);
         free(old);
     }
@@ -368,6 +388,7 @@ static void settle_address(struct prv_rules *r, struct address *a)
         mu_map_put(&r->ended, a->ip, r);
     }
     replace_text(&a->last_member, text);
+    replace_text(&a->last_caller, text);
     hold(r, &a->holdings, PRV_MEMBERS, a->member->id.s, "%s", a->ip);
     if (a->lease != NULL) {
         hold(r, &a->holdings, PRV_HAIRPINS, "", "%s . %s", a->ip, a->ip);
@@ -912,6 +933,18 @@ bool prv_rules_poor(struct prv_rules *r, const char *agent_id, bool is_poor)
     return mark_agent(r, &r->poor_agents, agent_id, is_poor);
 }
 
+const char *prv_rules_member_at(const struct prv_rules *r, uint32_t address)
+{
+    const struct trf_ip ip = trf_ip_format(address);
+    const struct address *a = mu_map_get(&r->addresses, ip.s);
+    if (a != NULL) {
+        return a->last_caller;
+    }
+    const struct element *e = mu_map_get(&r->sets[PRV_MEMBERS], ip.s);
+    const struct member *m = e != NULL ? mu_map_get(&r->numbered, e->value) : NULL;
+    return m != NULL ? m->text : NULL;
+}
+
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms)
 {
     settle(r, now_ms);
@@ -1068,6 +1101,7 @@ void prv_rules_destroy(struct prv_rules *r)
         free(s);
     }
     mu_map_release(&r->scopes);
+    mu_map_release(&r->numbered);
     mu_map_foreach (e, &r->members) {
         struct member *m = e->value;
         unref_policy(r, m->policy);
@@ -1080,6 +1114,7 @@ void prv_rules_destroy(struct prv_rules *r)
         free(a->holdings.v);
         free(a->lease);
         free(a->last_member);
+        free(a->last_caller);
         free(a);
     }
     mu_map_foreach_safe (e, &r->apps) {

@@ -64,6 +64,9 @@ bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute);
 /* The path to a host loses packets, or no longer does. Direct connections avoid its
  * instances if they are at most half of an app's. Returns whether that is news. */
 bool prv_rules_poor(struct prv_rules *r, const char *agent_id, bool is_poor);
+/* The member of the service or task with this address, as of the last script, or else of
+ * the last task that had it. NULL: none. */
+const char *prv_rules_member_at(const struct prv_rules *r, uint32_t address);
 /* False: the host has no place, and no service has a UDP port. */
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms);
 /* Write a script that replaces the whole table, or one with the changes since the last
