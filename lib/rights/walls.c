@@ -223,6 +223,13 @@ static bool stays_in_group(const struct plug_viewer *v,
                           "is on a bridge, which --isolate_groups cannot divide. Set "
                           "'networks' to [{\"mode\": \"container\", \"name\": "
                           "\"muster\"}], or apply with --network=private.");
+    } else if (app->network_mode == MU_APP_NET_BRIDGE &&
+               had->network_mode != MU_APP_NET_BRIDGE &&
+               plug_bridge_gives_access(v->host, app->id)) {
+        (void)mu_buf_puts(why, "is on a bridge, and another project is still open to all "
+                               "containers there. Set "
+                               "'networks' to [{\"mode\": \"container\", \"name\": "
+                               "\"muster\"}], or apply with --network=private.");
     }
     /* The name then means an ordinary network, and jobs like the app get the host's. */
     if (plug_names_private_network(app) &&

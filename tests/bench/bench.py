@@ -16,7 +16,8 @@ import children  # noqa: E402  these need the changed sys.path
 import meter  # noqa: E402
 import ratios  # noqa: E402
 
-SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "isolation", "jobs", "ui", "views", "routes", "large_changes", "request_growth", "nomad")
+SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "services", "network", "isolation", "jobs", "ui", "views",
+            "routes", "large_changes", "request_growth", "nomad")
 # These run only if they are named. "scale" includes the three behind it, and repeats rows of SECTIONS.
 LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",

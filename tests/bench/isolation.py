@@ -9,7 +9,7 @@ import tempfile
 import cluster
 import hosts
 from network import bits_per_second, output
-from private_kit import Place, PrivateHosts, app, place_of_host
+from private_kit import SERVICE, Place, PrivateHosts, app, place_of_host
 
 PROJECTS, IPERF_PORT = 200, 5201
 # The agents run this in place of nft. It notes the elements and the microseconds of each script.
@@ -23,8 +23,7 @@ echo "$(grep -c ',$' <<<"$script") $((ended - began))" >>{log}
 
 
 def service(app_id, host):
-    """It is closed to other projects, and has the direct connections of a Compose service."""
-    return app(app_id, host, cpus=0.001, mem=4, reachableFrom=[], directPeers=True, container={"type": "MESOS", "portMappings": [{"containerPort": IPERF_PORT}]})
+    return app(app_id, host, cpus=0.001, mem=4, **SERVICE, directPeers=True, container={"type": "MESOS", "portMappings": [{"containerPort": IPERF_PORT}]})
 
 
 def deploy(c, apps):

@@ -103,7 +103,6 @@ def bad_input_is_named(c, leader, standby):
 def a_link_works_once(c, leader, standby):
     port = standby.api
     added = expect(201, port, "POST", "/muster/users", {"name": "ann", "role": "deployer", **SHOP})
-    check("--isolate_groups" in added["notes"][0], "the answer warns of the open network")
     expect(403, port, "POST", "/muster/session", {"principal": "ann", "secret": ""})
     expect(400, port, "POST", "/muster/people/welcome", {**invitation(added), "password": "short"}, STRANGER)
     expect(403, port, "POST", "/muster/people/welcome", invitation({"link": f"/{'0' * 64}ann"}), STRANGER)

@@ -17,6 +17,7 @@ from cluster import wait
 from services_kit import SMALL, ThreeHosts
 
 PRIVATE = {"networks": [{"mode": "container", "name": "muster"}]}
+SERVICE = {"labels": {"MUSTER_PORT_VARIABLES": "false"}, "compose": {"service": "x"}}  # what makes an app a Compose service
 RANGE, TUNNEL_PORT = "10.56.0.0/13", 61820
 TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
 KNOWN = [{"containerPort": 7000, "name": "stream"}, {"containerPort": 7001, "name": "datagrams", "protocol": "udp"}]

@@ -12,7 +12,7 @@ import tempfile
 import cluster
 import hosts
 from cluster import check, request, wait
-from private_kit import (KNOWN, KNOWN_PORTS, OTHER_PORTS, PRIVATE, RANGE, TCP, TUNNEL_PORT, UDP, Place, PrivateHosts, Try, app, capture, check_tries,
+from private_kit import (KNOWN, KNOWN_PORTS, OTHER_PORTS, PRIVATE, RANGE, SERVICE, TCP, TUNNEL_PORT, UDP, Place, PrivateHosts, Try, app, capture, check_tries,
                          place_of_host, place_of_task)
 from services_kit import NAME_SERVER, OTHER_ADDRESS, OTHER_NAME, dig, write_bridge
 
@@ -21,7 +21,7 @@ BACK = {"name": "back", "internal": True}
 APPS = [app("/shop/db", 1, aliases=["db.internal", OTHER_NAME], expose=[{"port": "stream", "public": 8000}]), app("/shop/api", 0, True), app("/shop/eu/cache", 0),
         app("/shop/docker-bridge", 0, True, **BRIDGE),
         app("/shop/bridge", 2, **BRIDGE, container={"type": "MESOS", "portMappings": [{**port, "hostPort": 0} for port in KNOWN]}),
-        app("/vault/db", 0, True, reachableFrom=["/office"]), app("/vault/peer", 1, reachableFrom=[]), app("/office/app", 2),
+        app("/vault/db", 0, True, reachableFrom=["/office"]), app("/vault/peer", 1, **SERVICE), app("/office/app", 2),
         app("/lab/docker", 0, True), app("/lab/native", 1),
         app("/seg/front", 2, segments=["front"]), app("/seg/middle", 1, segments=["front", BACK]), app("/seg/back", 1, segments=[BACK]),
         app("/open", 2, container={"type": "MESOS", "portMappings": [{"containerPort": 7000, "hostPort": 0}]})]

@@ -137,6 +137,7 @@ PUT,DELETE /muster/alerts/receivers/{name} =400,404
 POST /muster/alerts/receivers/{name}/test =404
 POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =404,409
 POST /muster/turns =400
+POST /muster/network/close /muster/network/close?project=/$g
 POST /muster/folders =400
 POST /muster/projects =400
 POST /muster/releases /muster/releases?dryRun=true <apply

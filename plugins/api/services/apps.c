@@ -15,6 +15,8 @@
 #include "kit/list.h"
 #include "kit/texts.h"
 #include "nodes.h"
+#include "private/exemptions.h"
+#include "services/reach.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 
@@ -56,16 +58,22 @@ static bool is_in_releasing_project(const struct svl_catalog *c, const struct sv
     return svl_count_get(&c->releasing_projects, project) > 0;
 }
 
-static void count_release(struct svl_catalog *c, struct svl_app *a, bool counts)
+/* Let the app count for its project in `counts`, or no longer. `*does` remembers which.
+ */
+static void count_for_project(struct svl_catalog *c,
+                              const struct svl_app *a,
+                              struct mu_map *counts,
+                              bool *does,
+                              bool should)
 {
-    if (a->is_releasing_project == counts) {
+    if (*does == should) {
         return;
     }
-    a->is_releasing_project = counts;
+    *does = should;
     mu_auto_free char *project = project_of(a);
-    svl_count_step(&c->releasing_projects, project, counts);
-    /* Only the first and the last service of a release change anything for the others. */
-    if (svl_count_get(&c->releasing_projects, project) != (counts ? 1u : 0u)) {
+    svl_count_step(counts, project, should);
+    /* Only the first and the last service change anything for the others. */
+    if (svl_count_get(counts, project) != (should ? 1u : 0u)) {
         return;
     }
     size_t len = strlen(project);
@@ -74,6 +82,58 @@ static void count_release(struct svl_catalog *c, struct svl_app *a, bool counts)
             svl_apps_unsettle(c, e->value);
         }
     }
+}
+
+static void count_release(struct svl_catalog *c, struct svl_app *a, bool counts)
+{
+    count_for_project(c, a, &c->releasing_projects, &a->is_releasing_project, counts);
+}
+
+/* ---- who else reaches a project ---- */
+
+bool svl_is_on_bridge(const struct mu_app *def)
+{
+    return def->network_mode == MU_APP_NET_BRIDGE ||
+           (def->network_mode == MU_APP_NET_CONTAINER && !def->is_private);
+}
+
+static bool is_task_on_bridge(const struct svl_task *t)
+{
+    return t->member == NULL && t->def != NULL && svl_is_on_bridge(t->def);
+}
+
+static void count_bridged(struct svl_catalog *c, struct svl_app *a)
+{
+    bool is_service = a->def != NULL && plug_is_compose_service(a->def);
+    bool is_bridged = is_service && svl_is_on_bridge(a->def);
+    for (struct svl_task *t = a->tasks; t != NULL && is_service && !is_bridged;
+         t = t->next) {
+        is_bridged = is_task_on_bridge(t);
+    }
+    count_for_project(c, a, &c->bridged_projects, &a->is_bridged, is_bridged);
+}
+
+static void add_exempt_callers(const struct svl_catalog *c,
+                               const struct svl_app *a,
+                               struct svc_service *s)
+{
+    struct mu_strings groups = {0};
+    mu_auto_free char *project = project_of(a);
+    if (c->exemptions != NULL) {
+        prl_exemptions_list(c->exemptions, a->id, &groups);
+    }
+    /* No host can tell the project's own containers on a bridge from their neighbours. */
+    if (svl_count_get(&c->bridged_projects, project) > 0 &&
+        !plug_is_listed(&groups, SVC_BRIDGES)) {
+        mu_strings_add(&groups, SVC_BRIDGES);
+    }
+    /* A closed app was open only to the groups below its own. */
+    for (size_t i = 0; i < groups.count; i++) {
+        if (!s->is_closed || svc_is_in_group_of(groups.v[i], a->id)) {
+            mu_strings_add(&s->exempt_callers, groups.v[i]);
+        }
+    }
+    mu_strings_release(&groups);
 }
 
 /* ---- orphans ---- */
@@ -151,6 +211,9 @@ void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
         t->is_own = true;
         a->orphan_count--;
         a->own_count++;
+        if (!a->is_bridged && is_task_on_bridge(t) && plug_is_compose_service(t->def)) {
+            svl_apps_unsettle(c, a);
+        }
     }
     if (t->is_own && t->fitness == MU_FIT && !t->awaits_ports) {
         shun_orphans(c, a);
@@ -354,7 +417,8 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t)
         t->app = NULL;
         a->own_count -= t->is_own;
         a->orphan_count -= !t->is_own;
-        if (a->is_deleted && a->own_count == 0) {
+        if ((a->is_deleted && a->own_count == 0) ||
+            (a->is_bridged && !svl_is_on_bridge(a->def))) {
             svl_apps_unsettle(c, a);
         }
     }
@@ -523,6 +587,9 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
     if (s != NULL) {
         count_private(c, a, s->member != NULL);
         s->is_closed = s->is_closed || (s->member != NULL && c->isolates_groups);
+        if (a->def != NULL && s->is_of_project) {
+            add_exempt_callers(c, a, s);
+        }
         s->has_release = a->has_release || is_in_releasing_project(c, a);
         s->version = a->def != NULL ? a->version : s->version;
         svl_claims_apply(a, s);
@@ -564,6 +631,7 @@ void svl_apps_settle(struct svl_catalog *c)
         if (is_over || (a->is_deleted && a->def != NULL && a->own_count == 0)) {
             end_service(c, a);
         }
+        count_bridged(c, a);
         struct svc_service *s = wanted_service(a, NULL);
         svl_claims_enter(c, a, s);
         svc_service_destroy(s);
@@ -593,6 +661,18 @@ void svl_apps_isolate(struct svl_catalog *c, bool isolates_groups)
     svl_apps_settle(c);
 }
 
+void svl_apps_exempt(struct svl_catalog *c, const struct prl_exemptions *exemptions)
+{
+    c->exemptions = exemptions;
+    mu_map_foreach (e, &c->apps) {
+        struct svl_app *a = e->value;
+        if (a->def != NULL && a->def->is_private && plug_is_compose_service(a->def)) {
+            svl_apps_unsettle(c, a);
+        }
+    }
+    svl_apps_settle(c);
+}
+
 void svl_apps_release(struct svl_catalog *c)
 {
     while (c->apps.first != NULL) {
@@ -601,5 +681,6 @@ void svl_apps_release(struct svl_catalog *c)
     mu_map_release(&c->apps);
     mu_map_release(&c->claims);
     svl_counts_release(&c->releasing_projects);
+    svl_counts_release(&c->bridged_projects);
     mu_map_release(&c->unsettled);
 }

@@ -26,6 +26,10 @@ void svl_apps_leave(struct svl_catalog *c, struct svl_task *t);
 void svl_apps_settle(struct svl_catalog *c);
 /* Set c->isolates_groups. If that is a change, publish all apps again. */
 void svl_apps_isolate(struct svl_catalog *c, bool isolates_groups);
+/* Set c->exemptions, which may have changed, and publish the projects again. */
+void svl_apps_exempt(struct svl_catalog *c, const struct prl_exemptions *exemptions);
+/* Whether its containers have addresses of their own, outside the private network. */
+bool svl_is_on_bridge(const struct mu_app *def);
 /* All tasks must have left. */
 void svl_apps_release(struct svl_catalog *c);
 

@@ -3,6 +3,7 @@
 
 #include "apps/app_network.h"
 #include "apps/app_ports.h"
+#include "apps/compose_service.h"
 #include "interfaces/role_check.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -414,6 +415,7 @@ static void add_membership(const struct mu_app *app, struct svc_service *s)
         plug_member_format(app->id, app, &member);
         s->member = mu_buf_take(&member);
         s->is_closed = app->has_reachable_from;
+        s->is_of_project = plug_is_compose_service(app);
         s->direct_peers = app->direct_peers;
         s->direct_clients = app->direct_clients;
         s->prefers_own_host = app->direct_clients && app->every_host;

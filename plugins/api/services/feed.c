@@ -724,7 +724,8 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         take_ejection(&l->peer, line);
     } else if (line->type == SVC_LINE_SITE) {
         take_site(&l->peer, line);
-    } else if (line->type == SVC_LINE_PATH ||
+    } else if (line->type == SVC_LINE_PATH || line->type == SVC_LINE_CALL ||
+               line->type == SVC_LINE_ALL_CALLS ||
                (line->type == SVC_LINE_NODE && line->number != SVC_TOLD_NODE)) {
         l->feed->events->network(l->feed->arg, &l->peer, line);
     } else if (l->is_asked) {

@@ -19,6 +19,7 @@
 #include "kit/to_leader.h"
 #include "leader.h"
 #include "private/answers.h"
+#include "private/openings.h"
 #include "private/shared.h"
 #include "private/why.h"
 #include "report.h"
@@ -42,6 +43,7 @@ struct check_request {
     struct mu_http_exchange *x;
     struct mu_timer *timer;
     uint64_t table, end_ms;
+    struct prl_closing *closing; /* NULL: it checks the paths */
 };
 
 /* A request of Traefik whose answer is being made. Its status is known only at the end.
@@ -79,8 +81,9 @@ static const struct mu_flag services_flags[] = {
      "No network that the hosts use may overlap it. It can change only while no task "
      "uses the private network."},
     {"isolate_groups", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
-     "Block access from other groups to each app in the private network, unless the "
-     "app's reachableFrom names them. The isolation stays on until a master with "
+     "Block access from other groups to each Marathon app in the private network, unless "
+     "its reachableFrom names them. Compose projects are always closed. The isolation "
+     "stays on until a master with "
      "--no-isolate_groups becomes the leader."},
     {0},
 };
@@ -217,25 +220,54 @@ has_table(struct services *s, struct mu_http_exchange *x, mu_http_handler_cb aga
     return false;
 }
 
-/* Without `write`, the answer is that of `why`. */
+enum network_answer {
+    ANSWER_NETWORK,
+    ANSWER_ADVICE,
+    ANSWER_OPEN,
+    ANSWER_WHY,
+    ANSWER_SHARED,
+    ANSWER_CHECK,
+    ANSWER_CLOSING
+};
+
+/* `closing` is only for ANSWER_CLOSING. */
 static void answer_network(const struct services *s,
                            struct mu_http_exchange *x,
-                           void (*write)(const struct prl_network *, struct mu_jw *))
+                           enum network_answer kind,
+                           const struct prl_closing *closing)
 {
     static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
     const struct svl_leader *l = &s->leader;
+    const struct mu_http_request *req = l->host->http_request_of(x);
+    struct plug_viewer viewer;
+    plug_viewer_init(&viewer, l->host, l->core, req);
     MU_AUTO_BUF(body, NETWORK_BODY_MAX);
     struct mu_jw w;
     int status = 200;
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
-    if (write != NULL) {
-        write(&l->network, &w);
-    } else {
-        const struct mu_http_request *req = l->host->http_request_of(x);
-        struct plug_viewer viewer;
-        plug_viewer_init(&viewer, l->host, l->core, req);
+    switch (kind) {
+    case ANSWER_NETWORK:
+        prl_write_network(&l->network, &viewer, &w);
+        break;
+    case ANSWER_ADVICE:
+        prl_write_advice(&l->network, &viewer, &w);
+        break;
+    case ANSWER_OPEN:
+        prl_openings_write(&l->network, &viewer, &w);
+        break;
+    case ANSWER_WHY:
         status = prl_write_why(&l->catalog, &viewer, req->query, &w);
+        break;
+    case ANSWER_SHARED:
+        status = prl_write_shared(&l->catalog, &viewer, req->query, &w);
+        break;
+    case ANSWER_CHECK:
+        prl_write_check(&l->network, &w);
+        break;
+    case ANSWER_CLOSING:
+        prl_closing_write(&l->network, closing, &w);
+        break;
     }
     mu_jw_object_end(&w);
     l->host->http_reply(x, status, headers, 1, body.data, body.len);
@@ -247,14 +279,15 @@ on_network(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     struct services *s = arg;
     char view[8];
     int len = mu_http_query_get(req->query, "view", 0, view, sizeof(view));
+    bool is_advice = len > 0 && strcmp(view, "advice") == 0;
     if (len == MU_E_NOT_FOUND) {
         if (has_table(s, x, on_network)) {
-            answer_network(s, x, prl_write_network);
+            answer_network(s, x, ANSWER_NETWORK, NULL);
         }
-    } else if (len <= 0 || strcmp(view, "advice") != 0) {
-        svl_refuse(s->leader.host, x, 400, "The parameter view must be advice.");
+    } else if (!is_advice && (len <= 0 || strcmp(view, "open") != 0)) {
+        svl_refuse(s->leader.host, x, 400, "The parameter view must be advice or open.");
     } else if (plug_to_leader(&s->to_leader, x, on_network, s)) {
-        answer_network(s, x, prl_write_advice);
+        answer_network(s, x, is_advice ? ANSWER_ADVICE : ANSWER_OPEN, NULL);
     }
 }
 
@@ -263,27 +296,17 @@ on_why(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     (void)req;
     if (has_table(arg, x, on_why)) {
-        answer_network(arg, x, NULL);
+        answer_network(arg, x, ANSWER_WHY, NULL);
     }
 }
 
 static void
 on_shared(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
-    if (!has_table(arg, x, on_shared)) {
-        return;
+    (void)req;
+    if (has_table(arg, x, on_shared)) {
+        answer_network(arg, x, ANSWER_SHARED, NULL);
     }
-    const struct svl_leader *l = &((const struct services *)arg)->leader;
-    struct plug_viewer viewer;
-    plug_viewer_init(&viewer, l->host, l->core, req);
-    MU_AUTO_BUF(body, NETWORK_BODY_MAX);
-    struct mu_jw w;
-    mu_jw_init(&w, &body);
-    mu_jw_object_begin(&w);
-    int status = prl_write_shared(&l->catalog, &viewer, req->query, &w);
-    mu_jw_object_end(&w);
-    l->host->http_reply(x, status, headers, 1, body.data, body.len);
 }
 
 static void end_check(void *arg)
@@ -291,27 +314,49 @@ static void end_check(void *arg)
     struct check_request *r = arg;
     r->s->leader.host->timer_cancel(r->s->leader.host, r->timer);
     PLUG_UNLINK(&r->s->checks, r);
+    free(r->closing);
     free(r);
 }
 
 static void continue_check(void *arg)
 {
     struct check_request *r = arg;
-    const struct svl_leader *l = &r->s->leader;
+    struct svl_leader *l = &r->s->leader;
     bool is_lost = l->feed == NULL || l->tables != r->table;
+    bool is_done =
+        !is_lost && (r->closing != NULL ? prl_closing_step(&l->network, r->closing)
+                                        : prl_check_is_done(&l->network));
     r->timer = NULL;
-    if (!is_lost && !prl_check_is_done(&l->network) &&
-        l->host->now_ms(l->host) < r->end_ms) {
+    if (!is_lost && !is_done && l->host->now_ms(l->host) < r->end_ms) {
         r->timer = l->host->timer_start(l->host, CHECK_POLL_MS, continue_check, r);
         return;
     }
     l->host->http_on_close(r->x, NULL, NULL);
     if (is_lost) {
         svl_refuse(l->host, r->x, 503, "This master has ceased to lead. Try again.");
+    } else if (r->closing == NULL) {
+        answer_network(r->s, r->x, ANSWER_CHECK, NULL);
+    } else if (is_done) {
+        answer_network(r->s, r->x, ANSWER_CLOSING, r->closing);
     } else {
-        answer_network(r->s, r->x, prl_write_check);
+        svl_refuse(l->host, r->x, 500,
+                   "The leader cannot read or store the list of open projects. See "
+                   "'muster status'.");
     }
     end_check(r);
+}
+
+/* Takes `closing`, which may be NULL. */
+static void await_hosts(struct services *s,
+                        struct mu_http_exchange *x,
+                        uint64_t end_ms,
+                        struct prl_closing *closing)
+{
+    struct check_request *r = PLUG_NEW(struct check_request);
+    *r = (struct check_request){s->checks, s, x, NULL, s->leader.tables, end_ms, closing};
+    s->checks = r;
+    s->leader.host->http_on_close(x, end_check, r);
+    continue_check(r);
 }
 
 static void
@@ -323,18 +368,38 @@ on_check(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     if (!has_table(s, x, on_check)) {
         return;
     }
-    struct check_request *r = PLUG_NEW(struct check_request);
-    *r = (struct check_request){
-        s->checks, s, x, NULL, s->leader.tables, host->now_ms(host) + CHECK_MS};
     /* Requests that overlap share one probe, so that they cannot flood the hosts. */
-    if (s->checks != NULL && s->checks->table == r->table) {
-        r->end_ms = s->checks->end_ms;
-    } else {
-        prl_check_begin(&s->leader.network);
+    for (const struct check_request *r = s->checks; r != NULL; r = r->next) {
+        if (r->closing == NULL && r->table == s->leader.tables) {
+            await_hosts(s, x, r->end_ms, NULL);
+            return;
+        }
     }
-    s->checks = r;
-    host->http_on_close(x, end_check, r);
-    continue_check(r);
+    prl_check_begin(&s->leader.network);
+    await_hosts(s, x, host->now_ms(host) + CHECK_MS, NULL);
+}
+
+static void
+on_close(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct services *s = arg;
+    const struct mu_host *host = s->leader.host;
+    if (!has_table(s, x, on_close)) {
+        return;
+    }
+    struct plug_viewer viewer;
+    plug_viewer_init(&viewer, host, s->leader.core, req);
+    mu_auto_free struct prl_closing *c = PLUG_NEW(struct prl_closing);
+    if (mu_http_query_get(req->query, "project", 0, c->project, sizeof(c->project)) <=
+            1 ||
+        c->project[0] != '/') {
+        svl_refuse(host, x, 400, "The parameter project must be an id, such as /shop.");
+    } else if (!plug_may(&viewer, MU_ACTION_CHANGE_APPS, c->project)) {
+        svl_refuse(host, x, 403, "You may not change this project.");
+    } else {
+        prl_closing_begin(&s->leader.network, c);
+        await_hosts(s, x, host->now_ms(host) + CHECK_MS, mu_steal(&c));
+    }
 }
 
 static bool on_obstacle(void *instance, const char *agent_id, struct mu_buf *text)
@@ -410,6 +475,13 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
 static bool isolates_groups(void *instance)
 {
     return ((const struct services *)instance)->leader.network.isolates_groups;
+}
+
+/* A new leader does not know the exemptions yet. */
+static bool bridge_gives_access(void *instance, const char *id)
+{
+    const struct svl_leader *l = &((const struct services *)instance)->leader;
+    return l->feed != NULL && (!l->is_open || prl_bridge_gives_access(&l->network, id));
 }
 
 static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
@@ -565,6 +637,7 @@ static int services_start(void *instance, struct mu_error *err)
         {"GET", "/muster/network/why", on_why},
         {"GET", "/muster/network/shared", on_shared},
         {"POST", "/muster/network/check", on_check},
+        {"POST", "/muster/network/close", on_close},
     };
     struct services *s = instance;
     if (!s->is_watching) {
@@ -574,9 +647,11 @@ static int services_start(void *instance, struct mu_error *err)
     int rc = 0;
     for (size_t i = 0; i < PLUG_COUNT_OF(routes) && rc == 0; i++) {
         bool is_feed = routes[i].handler == on_feed;
+        enum mu_action action =
+            routes[i].handler == on_close ? MU_ACTION_CHANGE_APPS : MU_ACTION_VIEW_APPS;
         struct mu_http_route route = {.struct_size = sizeof(route),
-                                      .action = is_feed ? MU_ACTION_REGISTER_AGENTS
-                                                        : MU_ACTION_VIEW_APPS,
+                                      .action =
+                                          is_feed ? MU_ACTION_REGISTER_AGENTS : action,
                                       .listener = "master",
                                       .method = routes[i].method,
                                       .pattern = routes[i].pattern,
@@ -643,8 +718,8 @@ static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
 static const struct plug_key_keeper_calls keeper_calls = {sizeof(keeper_calls), open_key};
 static const struct mu_visitor_calls visitor_calls = {sizeof(visitor_calls),
                                                       is_visitor_pass};
-static const struct plug_isolation_calls isolation_calls = {sizeof(isolation_calls),
-                                                            isolates_groups};
+static const struct plug_isolation_calls isolation_calls = {
+    sizeof(isolation_calls), isolates_groups, bridge_gives_access};
 static const struct plug_role_calls role_calls = {sizeof(role_calls), role_result,
                                                   watch_roles};
 static const struct mu_request_count_calls tcp_calls = {

@@ -565,7 +565,7 @@ static void write_membership(struct mu_jw *w, const struct svc_service *s)
     }
     if (s != NULL && s->member != NULL) {
         mu_jw_kv_bool(w, "private", true);
-        mu_jw_kv_bool(w, "closed", s->is_closed);
+        mu_jw_kv_bool(w, "closed", s->is_closed || s->is_of_project);
         write_texts(w, "reachable_from", &s->reachable_from);
     }
 }

@@ -71,6 +71,7 @@ struct svl_app {
     bool is_private;           /* it counts in private_count */
     bool has_release;          /* a version is replacing another */
     bool is_releasing_project; /* it counts in releasing_projects */
+    bool is_bridged;           /* it counts in bridged_projects */
     uint64_t version;          /* see svc_service */
     int64_t config_ms; /* last_config_ms of the definition for which that was chosen */
     uint32_t mesos_names;
@@ -154,7 +155,8 @@ struct svl_catalog {
     uint64_t (*change)(void *arg); /* the number of the table's latest change */
     enum svl_place (*place)(void *arg, const struct svl_agent *a, const char *ip);
     bool isolates_groups;
-    uint32_t private_first, private_size; /* see svl_vips_spare() */
+    const struct prl_exemptions *exemptions; /* NULL: not known */
+    uint32_t private_first, private_size;    /* see svl_vips_spare() */
     void *arg;
 
     struct mu_reader *agent_reader; /* NULL: all agents have been read */
@@ -170,7 +172,9 @@ struct svl_catalog {
     struct mu_map sites;    /* likewise */
     struct mu_map ports_up; /* a service's id and a port's id -> size_t: instances */
     struct mu_map
-        releasing_projects;  /* a group -> size_t: Compose services in a release */
+        releasing_projects; /* a group -> size_t: Compose services in a release */
+    /* A group -> size_t: Compose services whose definition or tasks are on a bridge. */
+    struct mu_map bridged_projects;
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */
     struct mu_map away;    /* an agent's id -> struct mu_map: its part of svl_app.away */

@@ -2,7 +2,6 @@
 #include "manage.h"
 
 #include "admin_password.h"
-#include "interfaces/isolation.h"
 #include "kit/texts.h"
 #include "sign_in.h"
 
@@ -63,18 +62,6 @@ static bool take_rights(struct ppl_call *c, json_t *record)
     return fault == NULL;
 }
 
-static json_t *notes_on(const struct people *p, const json_t *record)
-{
-    struct ppl_rights r = ppl_rights_of(record);
-    bool is_limited = ppl_rights_allow(&r, MU_ACTION_CHANGE_APPS, NULL, true) &&
-                      !ppl_rights_allow(&r, MU_ACTION_CHANGE_APPS, NULL, false);
-    return json_pack("[s*]",
-                     is_limited && !plug_isolates_groups(p->host)
-                         ? "The tasks of these groups can reach the ports of other "
-                           "groups. To prevent that, give the masters --isolate_groups."
-                         : NULL);
-}
-
 static char *
 news_of(const char *what, const char *name, const json_t *record, const char *verb)
 {
@@ -130,7 +117,7 @@ static void note_tokens(struct people *p, const json_t *user, json_t *notes)
 static void store_user(struct ppl_call *c, json_t *user, bool is_new)
 {
     bool invites = is_new || json_is_true(json_object_get(c->body, "reset"));
-    json_t *change = json_object(), *notes = notes_on(c->p, user);
+    json_t *change = json_object(), *notes = json_array();
     if (invites && !is_new) {
         ppl_bury_password(change, user, ppl_now(c->p) + PPL_BURIED_MS);
         note_tokens(c->p, user, notes);
@@ -288,7 +275,7 @@ void ppl_create_token(struct ppl_call *c)
         mu_auto_free char *name = full_name(token);
         ppl_answer_stored(c, change, 201,
                           json_pack("{s:o,s:s,s:o}", "token", token_row(p, token),
-                                    "secret", secret, "notes", notes_on(p, token)),
+                                    "secret", secret, "notes", json_array()),
                           news_of("token", name, token, "made"));
     }
 }

@@ -154,13 +154,24 @@ static const char *problems(void)
     return mu_buf_str(&w.text);
 }
 
-static const char *body_of(void (*write)(const struct prl_network *, struct mu_jw *))
+static void
+write_check(const struct prl_network *n, const struct plug_viewer *v, struct mu_jw *jw)
+{
+    (void)v;
+    prl_write_check(n, jw);
+}
+
+static const char *body_of(void (*write)(const struct prl_network *,
+                                         const struct plug_viewer *,
+                                         struct mu_jw *))
 {
     struct mu_jw jw;
+    struct plug_viewer viewer;
+    plug_viewer_init_all(&viewer, w.leader.host, w.leader.core);
     mu_buf_clear(&w.text);
     mu_jw_init(&jw, &w.text);
     mu_jw_object_begin(&jw);
-    write(NETWORK, &jw);
+    write(NETWORK, &viewer, &jw);
     for (char *at = w.text.data; (at = strchr(at, '"')) != NULL;) {
         *at = '\'';
     }
@@ -529,12 +540,12 @@ static void a_closed_port_blocks_only_its_own_host(void **state)
         say_path(n, 3 - n, n == 1 ? "too_narrow" : "good", 1);
     }
     assert_true(prl_check_is_done(NETWORK));
-    assert_has(body_of(prl_write_check), "'from':'host2','to':'host1','state':'good'");
+    assert_has(body_of(write_check), "'from':'host2','to':'host1','state':'good'");
     assert_has(problems(),
                "host3 has no handshake with host1 and host2. Open UDP port 61820");
     assert_has(problems(), "network interfaces to 1380");
     assert_null(strstr(problems(), "no response"));
-    assert_null(strstr(body_of(prl_write_check), "host3 has no")); /* one for each pair */
+    assert_null(strstr(body_of(write_check), "host3 has no")); /* one for each pair */
     assert_has(obstacle(3), "no handshake with any other host");
     assert_string_equal(obstacle(1), "");
     leave(2, AGENT_ROUTING);

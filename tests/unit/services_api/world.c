@@ -225,6 +225,9 @@ static const void *fake_find(const struct mu_host *h, const char *name, void **o
     if (strcmp(name, "https") == 0) {
         return w.https;
     }
+    if (strcmp(name, "jobs") == 0) {
+        return w.jobs;
+    }
     if (strcmp(name, "identities") == 0) {
         return w.identities;
     }

@@ -38,6 +38,7 @@ struct world {
     struct mu_store store;
     const char *member, *ip; /* of the next tasks; NULL: none, and Docker's first */
     struct svl_leader leader;
+    const void *jobs;                /* that interface */
     const void *https;               /* that interface */
     const struct mu_flag_row *flags; /* the last has no name */
     void (*between_steps)(void);     /* runs once, where a long answer could pause */

@@ -4,27 +4,29 @@
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "obstacles.h"
+#include "openings.h"
 
 enum { SENTENCE_MAX = 8 * SVC_TEXT_MAX, PAIRS_MAX = 10000 };
 
-static void write_sentences(const struct prl_network *n,
-                            struct mu_jw *w,
-                            const char *key,
-                            void (*find)(const struct prl_network *, struct mu_strings *))
+/* Releases `texts`. */
+static void write_sentences(struct mu_jw *w, const char *key, struct mu_strings *texts)
 {
-    struct mu_strings texts = {0};
-    find(n, &texts);
     plug_kv_array(w, key);
-    for (size_t i = 0; i < texts.count; i++) {
-        mu_jw_string(w, texts.v[i]);
+    for (size_t i = 0; i < texts->count; i++) {
+        mu_jw_string(w, texts->v[i]);
     }
     mu_jw_array_end(w);
-    mu_strings_release(&texts);
+    mu_strings_release(texts);
 }
 
-void prl_write_advice(const struct prl_network *n, struct mu_jw *w)
+void prl_write_advice(const struct prl_network *n,
+                      const struct plug_viewer *viewer,
+                      struct mu_jw *w)
 {
-    write_sentences(n, w, "advice", prl_advice);
+    struct mu_strings advice = {0};
+    prl_openings_advise(n, viewer, &advice);
+    prl_advice(n, &advice);
+    write_sentences(w, "advice", &advice);
 }
 
 /* ---- the hosts ---- */
@@ -72,7 +74,9 @@ write_network_host(const struct prl_network *n, struct mu_jw *w, const char *id)
     return obstacle == PRL_NO_OBSTACLE && is_native_only ? PRL_OWN : obstacle;
 }
 
-void prl_write_network(const struct prl_network *n, struct mu_jw *w)
+void prl_write_network(const struct prl_network *n,
+                       const struct plug_viewer *viewer,
+                       struct mu_jw *w)
 {
     size_t ready = 0, pending = 0, hindered = 0;
     mu_jw_kv_bool(w, "enabled", n->is_enabled);
@@ -99,8 +103,10 @@ void prl_write_network(const struct prl_network *n, struct mu_jw *w)
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "is_ready", ready > 0 && pending + hindered == 0);
     mu_jw_kv_bool(w, "is_pending", pending > 0 && hindered == 0);
-    write_sentences(n, w, "problems", prl_problems);
-    prl_write_advice(n, w);
+    struct mu_strings problems = {0};
+    prl_problems(n, &problems);
+    write_sentences(w, "problems", &problems);
+    prl_write_advice(n, viewer, w);
 }
 
 /* ---- the check ---- */
@@ -210,5 +216,7 @@ void prl_write_check(const struct prl_network *n, struct mu_jw *w)
                     prl_is_hindered(n, e->key, host->report);
     }
     plug_kv_uint(w, "hindered_hosts", hindered);
-    write_sentences(n, w, "problems", prl_host_problems);
+    struct mu_strings problems = {0};
+    prl_host_problems(n, &problems);
+    write_sentences(w, "problems", &problems);
 }

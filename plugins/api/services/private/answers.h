@@ -6,10 +6,15 @@
 #include <muster/json_writer.h>
 
 #include "network.h"
+#include "rights/viewer.h"
 
 /* Each writes members of an object. The network must be open, except for the advice. */
-void prl_write_network(const struct prl_network *n, struct mu_jw *w);
-void prl_write_advice(const struct prl_network *n, struct mu_jw *w);
+void prl_write_network(const struct prl_network *n,
+                       const struct plug_viewer *viewer,
+                       struct mu_jw *w);
+void prl_write_advice(const struct prl_network *n,
+                      const struct plug_viewer *viewer,
+                      struct mu_jw *w);
 void prl_write_check(const struct prl_network *n, struct mu_jw *w);
 
 /* Ask all hosts to try their peers. */

@@ -7,6 +7,7 @@
 #include "../catalog.h"
 #include "../nodes.h"
 #include "../vips.h"
+#include "callers.h"
 #include "interfaces/identities.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
@@ -250,6 +251,10 @@ void prl_network_heard(struct prl_network *n,
     struct prl_host *host = mu_map_get(&n->hosts, from->agent_id);
     if (line->type == SVC_LINE_PATH) {
         take_path(n, host, line);
+    } else if (line->type == SVC_LINE_CALL) {
+        prl_callers_heard(n, line);
+    } else if (line->type == SVC_LINE_ALL_CALLS) {
+        host->calls_probe = line->probe;
     } else if (line->node->kind == SVC_PEER &&
                strcmp(line->node->id + strlen(SVC_PEER_PREFIX), host->id) == 0) {
         take_report(n, host, line->node, from->ip);
@@ -417,11 +422,15 @@ static void commit_blocks(struct prl_network *n)
     struct mu_map values = {0};
     struct mu_error err;
     struct prl_text range = prl_format_range(n->blocks.range);
+    MU_AUTO_BUF(exemptions, MU_STORE_BYTES_MAX);
     prl_blocks_take(&n->blocks, &entries);
     if (!n->has_range) {
         /* Entries of another range go in the same commit. */
         (void)n->store->list(n->part, SVC_PEER_PREFIX, note_key, &values, &err);
         (void)mu_map_put(&values, RANGE_KEY, range.s);
+        /* A range without them would look like an upgrade to the next leader. */
+        prl_exemptions_encode(&n->callers.exemptions, &exemptions);
+        (void)mu_map_put(&values, PRL_EXEMPTIONS_KEY, exemptions.data);
     }
     for (size_t i = 0; i < entries.count; i++) {
         mu_auto_free char *key = plug_format(SVC_PEER_PREFIX "%s", entries.v[i].key);
@@ -488,6 +497,7 @@ void prl_network_settle(struct prl_network *n)
     if (n->is_enabled && n->is_loaded && !n->has_read && !n->is_committing) {
         read_store(n);
     }
+    prl_callers_settle(n);
     if (n->catalog->private_count > 0) {
         begin_use(n);
     }
@@ -515,8 +525,8 @@ static bool has_addresses(const struct svl_agent *a)
  * exist. So the flag wins when it is certain that no task has an address. */
 static bool may_change_range(const struct prl_network *n)
 {
-    bool may = n->has_read && !n->is_committing && n->awaited->count == 0 &&
-               n->catalog->has_tasks &&
+    bool may = n->has_read && n->callers.is_known && !n->is_committing &&
+               n->awaited->count == 0 && n->catalog->has_tasks &&
                memcmp(&n->flag_range, &n->blocks.range, sizeof(n->flag_range)) != 0;
     for (struct mu_map_entry *e = n->blocks.holders.first; may && e != NULL;
          e = e->next) {
@@ -531,6 +541,7 @@ static bool may_change_range(const struct prl_network *n)
 void prl_network_tick(struct prl_network *n)
 {
     settle_isolation(n); /* a commit may have failed */
+    prl_callers_tick(n);
     if (may_change_range(n)) {
         n->host->log(n->host, MU_INFO, "changing the range of the private network",
                      "range=%s", prl_format_range(n->flag_range).s);
@@ -556,7 +567,12 @@ bool prl_network_is_known(const struct prl_network *n)
 {
     struct mu_slice value;
     struct mu_error err;
-    return !n->is_enabled || n->has_read || n->part == NULL ||
+    /* Without the exemptions, the hosts would cut the connections between old projects.
+     */
+    if (n->has_read) {
+        return n->callers.is_known;
+    }
+    return !n->is_enabled || n->part == NULL ||
            network_now(n) - n->opened_ms >= STORE_WAIT_MS ||
            n->store->get(n->part, RANGE_KEY, &value, &err) == MU_E_CORRUPT;
 }
@@ -587,6 +603,7 @@ void prl_network_close(struct prl_network *n)
     mu_map_release(&n->peers);
     mu_map_release(&n->touched);
     prl_blocks_release(&n->blocks);
+    prl_callers_release(&n->callers);
     free(n->store_error);
     memset(&n->feed, 0, sizeof(*n) - offsetof(struct prl_network, feed));
 }

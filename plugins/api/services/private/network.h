@@ -11,6 +11,7 @@
 #include "../feed.h"
 #include "../structs.h"
 #include "blocks.h"
+#include "exemptions.h"
 
 /* What a host has found on the way to a peer. */
 struct prl_path {
@@ -27,7 +28,18 @@ struct prl_host {
     struct svc_node *report; /* NULL: none yet */
     /* A peer's agent -> struct prl_path. Good ones are there only for a check. */
     struct mu_map paths;
-    size_t answers; /* to the latest probe */
+    size_t answers;       /* to the latest probe */
+    uint64_t calls_probe; /* of its latest SVC_LINE_ALL_CALLS */
+};
+
+/* See callers.h. */
+struct prl_callers {
+    struct prl_exemptions exemptions;
+    bool is_known; /* they are read or made */
+    bool must_store;
+    bool has_failed;        /* a commit has, since the last tick */
+    struct mu_map refusals; /* "CALLER SERVICE" -> uint64_t: when; the oldest first */
+    uint64_t probe;         /* the number of the latest SVC_LINE_ALL_CALLS */
 };
 
 /* A check lists the good paths only with at most so many peers. */
@@ -54,6 +66,7 @@ struct prl_network {
     struct svl_feed *feed;
     uint64_t opened_ms;
     struct prl_blocks blocks;
+    struct prl_callers callers;
     struct mu_map hosts;   /* an agent's id -> struct prl_host */
     struct mu_map peers;   /* the agents that have a node in the table */
     struct mu_map touched; /* the agents whose obstacles may have changed */
@@ -81,7 +94,7 @@ bool prl_network_is_stored(const struct prl_network *n);
 
 void prl_network_joined(struct prl_network *n, const char *agent_id);
 void prl_network_left(struct prl_network *n, const char *agent_id);
-/* A line of the type SVC_LINE_NODE or SVC_LINE_PATH from this host. */
+/* A line from this host about itself, a path or calls. */
 void prl_network_heard(struct prl_network *n,
                        const struct svl_peer *from,
                        const struct svc_line *line);

@@ -131,8 +131,9 @@ static void explain_not_listed(const struct question *q, struct mu_buf *text)
     }
     const char *app = to->service->id;
     (void)mu_buf_printf(text, "%s is closed to other groups by %s. ", app,
-                        to->def->has_reachable_from
-                            ? "its reachableFrom"
+                        to->def->has_reachable_from ? "its reachableFrom"
+                        : to->service->is_of_project
+                            ? "default, like each Compose service"
                             : "the masters' flag --isolate_groups");
     if (from->member.len > 0) {
         (void)mu_buf_printf(text, "Add \"%.*s\" to reachableFrom of %s.",
@@ -180,6 +181,14 @@ static struct verdict judge_tasks(const struct question *q, struct mu_buf *text)
     const char *from = q->from.id, *to = q->to.id;
     enum svc_rule rule =
         svc_rule_between(q->from.member.data, q->to.member.data, q->to.service);
+    if (svc_needs_exemption(q->from.member.data, q->to.member.data, q->to.service)) {
+        (void)mu_buf_printf(
+            text,
+            "%s is closed to other projects, but %s is exempt: it ran before the "
+            "upgrade, or shares a bridge with the project's own containers.",
+            to, from);
+        return (struct verdict){svc_access_of(rule), words[rule], false};
+    }
     switch (rule) {
     case SVC_RULE_OWN_GROUP:
         (void)mu_buf_printf(text, "%s is in the group of %s, so it reaches all ports.",

@@ -1106,7 +1106,7 @@ export interface Service {
   addresses?: ServiceAddress[]; // Addresses of the service.
   aliases?: string[]; // Additional DNS names.
   private?: boolean; // Whether the service is on the private network.
-  closed?: boolean; // Whether `reachableFrom` or `--isolate_groups` restricts access from other groups.
+  closed?: boolean; // Whether other groups need `reachableFrom` or a shared network to connect.
   reachable_from?: string[]; // Groups and apps that may connect to all ports.
   instances?: ServiceInstance[]; // Instances of the service.
   up?: number; // How many instances get traffic.
@@ -1176,6 +1176,23 @@ export interface Network {
 
 export interface NetworkAdvice {
   advice: string[]; // Recommendations, one message each.
+}
+
+export interface OpenProjects {
+  open_projects: string[]; // IDs of the projects that your next deploy closes.
+}
+
+export interface ClosedProject {
+  was_open: boolean; // Whether all older projects could reach it until this request.
+  silent_host: string | null; // A host that has not reported its connections. The project then stays open.
+  services: CalledService[]; // The services whose callers keep their access.
+}
+
+export interface CalledService {
+  id: string; // App ID of the service.
+  service: string; // Its name in the Compose file.
+  callers: string[]; // IDs of apps and jobs, or `bridge` for containers outside the private network.
+  reachable_from: string[]; // The `reachableFrom` that allows them.
 }
 
 export interface NetworkPair {
