@@ -3,6 +3,7 @@ cli_sources = files(
     'apply/again.c',
     'apply/apply.c',
     'apply/applying.c',
+    'apply/closing.c',
     'apply/commit.c',
     'apply/corrected.c',
     'apply/counted_ports.c',

@@ -4,6 +4,7 @@
  * before that is done, the command starts over with the images that it has built. */
 #include "cli/apply/apply.h"
 
+#include "cli/apply/closing.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/holders.h"
 #include "cli/apply/outcome.h"
@@ -115,6 +116,7 @@ static int attempt_change(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
+    a->closes_project = cli_closing_is_due(a->s, &a->sources.stack);
     status = push_images(a);
     if (status != CLI_DONE || (a->turn.state == CLI_TURN_DENIED && !files_differ)) {
         return status;
@@ -165,6 +167,9 @@ static int confirm_release(struct cli_applying *a)
     if (!cli_has(&s->args, CLI_DETACH)) {
         const struct cli_dry_runs runs = cli_applying_dry_runs(a);
         cli_again_report(s, &runs);
+    }
+    if (a->closes_project) {
+        cli_closing_run(s, &a->sources.stack);
     }
     cli_backups_check_targets(s, json_object_get(a->diff, "apps"));
     int status = cli_gateways_confirm(s, a->sources.stack.group);

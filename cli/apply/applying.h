@@ -43,7 +43,8 @@ struct cli_applying {
     struct cli_turn turn;
     unsigned stale_count;
     bool has_sent_files;
-    json_t *accepted; /* what cli_origins_confirm_additions() has named, or NULL */
+    bool closes_project; /* see closing.h */
+    json_t *accepted;    /* what cli_origins_confirm_additions() has named, or NULL */
     struct cli_staging staging;
     struct cli_steps_taken steps;
 

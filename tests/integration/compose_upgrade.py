@@ -1,12 +1,15 @@
 """Compose projects that the previous release has applied, through an upgrade. Run under with-dockerd, with that version in MUSTER_TEST_OLD_BINARY."""
+import contextlib
 import json
 import os
+import re
 import subprocess
 
 import cluster
 import upgrade_kit
 from cluster import check, wait
 from differential_kit import Project, one_host
+from services_kit import traffic_programs_below
 
 NEW = os.path.abspath(cluster.MUSTER)
 ORDINARY = """
@@ -36,6 +39,41 @@ services:
   once: {<<: *probe, command: ready once, restart: "no"}
   seed: {<<: *probe, command: see seed ls /conf}
 """
+# The peer's name is in no definition, so only the hosts can tell of these calls.
+CALLER = """
+services:
+  web:
+    image: probe
+    expose: [80]
+    volumes: ["${OUT}:/out"]
+    stop_grace_period: 1s
+    deploy: {update_config: {monitor: 0s}}
+    command:
+      - sh
+      - -c
+      - |
+        echo page >/tmp/index.html; httpd -h /tmp
+        until [ -e /out/_peer ]; do sleep 0.1; done
+        while sleep 0.05; do say answer $$(timeout 60 wget -qO- $$(cat /out/_peer) || echo lost); done
+"""
+
+
+@contextlib.contextmanager
+def old_host():
+    c = one_host()
+    host = c.processes[0]
+    host.start = lambda: upgrade_kit.run(host, upgrade_kit.OLD)
+    try:
+        with c:
+            yield c
+    finally:
+        cluster.kill(traffic_programs_below(c.dir))  # the next test needs their ports
+
+
+def upgrade(c):
+    c.processes[0].kill()  # after SIGTERM, `muster local` would stop its tasks
+    upgrade_kit.run(c.processes[0], NEW)
+    c.wait_ready()
 
 
 def diff(p, *options):
@@ -54,10 +92,7 @@ def an_unchanged_file_restarts_nothing(p):
 
 
 def projects_pass_an_upgrade():
-    c = one_host()
-    host = c.processes[0]
-    host.start = lambda: upgrade_kit.run(host, upgrade_kit.OLD)
-    with c, Project("ordinary", c) as ordinary, Project("mounts", c) as mounts:
+    with old_host() as c, Project("ordinary", c) as ordinary, Project("mounts", c) as mounts:
         mounts.image("probe-settings", "RUN mkdir /conf && touch /conf/default")
         for p, text in (mounts, MOUNTS), (ordinary, ORDINARY):
             p.write("conf/site", "text\n")
@@ -69,9 +104,7 @@ def projects_pass_an_upgrade():
         wait(lambda: c.get("/muster/apps/mounts/seed")["status"] == "finished", "the script ends")
         before = containers(ordinary, mounts)
         an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
-        host.kill()  # after SIGTERM, `muster local` would stop its tasks
-        upgrade_kit.run(host, NEW)
-        c.wait_ready()
+        upgrade(c)
         an_unchanged_file_restarts_nothing(ordinary)
         check(containers(ordinary, mounts) == before and len(before) == 5, "the upgrade restarts nothing")
         ordinary.muster = upgrade_kit.OLD
@@ -90,6 +123,51 @@ def projects_pass_an_upgrade():
         check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
 
 
+def projects_that_call_each_other_lose_no_request():
+    def reaches(p, other):
+        status = p.command(NEW, "compose", "-p", p.name, "exec", "-T", "web", "sh", "-c", f"wget -qO- web.{other.name}.muster 2>&1")
+        check(("page" if status == 0 else "refused") in p.said, "the connection works or is refused", p.said)
+        return status == 0
+
+    def more_answers():
+        for p in shop, blog:
+            p.wait("answer", len(p.lines("answer")) + 10)
+
+    def status():
+        shop.command(NEW, "status")
+        return " ".join(shop.said.split())
+    with old_host() as c, Project("shop", c) as shop, Project("blog", c) as blog, Project("idle", c) as idle, Project("new", c) as new:
+        for p in shop, blog, idle:
+            p.write("compose.yaml", CALLER)
+            p.muster = upgrade_kit.OLD
+            p.up()
+            p.muster = NEW
+        for p, other in (shop, blog), (blog, shop):
+            wait(lambda: p.execute(p.containers()[0]["Id"], "web", "wget", "-qO-", f"web.{other.name}.muster") == 0, "0.6.0 lets the projects call each other")
+            p.say("_peer", f"web.{other.name}.muster")
+        more_answers()
+        upgrade(c)
+        wait(lambda: "still open to all that ran before the upgrade" in status(), "the status lists the open projects")
+        new.write("compose.yaml", CALLER)
+        new.up()
+        check(not reaches(new, shop) and not reaches(shop, new), "a new project is cut off at once")
+        wait(lambda: "/shop/web has refused a connection from /new/web" in status(), "the status names the refusal")
+        check(reaches(idle, blog), "an old project may still begin to call")
+        more_answers()
+        for p, callers in (shop, "/blog"), (blog, "/idle /shop"):
+            p.up()
+            check(sorted(re.findall(r"/\w+", "".join(re.findall(r"reachableFrom: \[(.*)\]", p.said)))) == callers.split(), "up prints the lines to add", p.said)
+        wait(lambda: not reaches(idle, shop), "up has closed the project to the others")
+        check(reaches(idle, blog), "a caller keeps its access")
+        for p, other in (shop, blog), (blog, shop):
+            p.write("compose.yaml", f"{CALLER}    x-muster: {{reachableFrom: [/{other.name}]}}\n")
+            p.up()
+        wait(lambda: not reaches(idle, blog), "a caller that the file leaves out is refused")
+        wait(lambda: "/shop/web is still open" not in status() and "/blog/web is still open" not in status(), "the advice ends")
+        more_answers()
+        check(set(shop.lines("answer") + blog.lines("answer")) == {"page"}, "no request is lost")
+
+
 def an_old_password_needs_https_with_the_next_change():
     def apply(binary, status=0, command="sleep 1000", **entry):
         app = {"id": "/site", "cmd": command, "instances": 0, "expose": [{"host": "a.test", "path": "/admin", "basicAuth": {"user": "a", "password": "b"}, **entry}]}
@@ -102,15 +180,10 @@ def an_old_password_needs_https_with_the_next_change():
 
     def advice():
         return str(c.get("/muster/status").get("advice"))
-    c = one_host()
-    host = c.processes[0]
-    host.start = lambda: upgrade_kit.run(host, upgrade_kit.OLD)
-    with c:
+    with old_host() as c:
         apply(NEW)
         responds(401, "the old release asks for the password over plain HTTP")
-        host.kill()
-        upgrade_kit.run(host, NEW)
-        c.wait_ready()
+        upgrade(c)
         wait(lambda: "a.test of /site accepts its password over plain HTTP" in advice(), "the status names the entry")
         wait(lambda: c.get("/muster/services?view=hosts")["gateway_count"], "the gateway is back")
         version = c.app("site")["version"]
@@ -129,4 +202,4 @@ def an_old_password_needs_https_with_the_next_change():
 
 
 if __name__ == "__main__":
-    cluster.main(projects_pass_an_upgrade, an_old_password_needs_https_with_the_next_change)
+    cluster.main(projects_pass_an_upgrade, projects_that_call_each_other_lose_no_request, an_old_password_needs_https_with_the_next_change)

@@ -47,6 +47,16 @@ class OwnHost:
         pass
 
 
+def traffic_programs_below(folder):
+    """The pids of HAProxy, the name server and the tunnel, which outlive their agent."""
+    found = []
+    for entry in cluster.paths("/proc", "[0-9]*"):
+        with contextlib.suppress(OSError):
+            if (entry / "comm").read_text().strip() in ("haproxy", "muster-names", "wireguard-go") and (entry / "cwd").readlink().is_relative_to(folder):
+                found.append(int(entry.name))
+    return found
+
+
 class ThreeHosts(HaCluster):
     def __init__(self, flags=(), agent_flags=()):
         super().__init__(masters=0, agents=0, servers=f"{hosts.BASE}:2181", registry=("zk", 1))
@@ -73,13 +83,7 @@ class ThreeHosts(HaCluster):
         super().__exit__(*how)
 
     def traffic_programs(self, agent):
-        """The pids of HAProxy, the name server and the tunnel, which outlive this agent."""
-        found = []
-        for entry in cluster.paths("/proc", "[0-9]*"):
-            with contextlib.suppress(OSError):
-                if (entry / "comm").read_text().strip() in ("haproxy", "muster-names", "wireguard-go") and (entry / "cwd").readlink().is_relative_to(self.dir / agent.name):
-                    found.append(int(entry.name))
-        return found
+        return traffic_programs_below(self.dir / agent.name)
 
     def wait_hosts(self):
         """Wait until all hosts have applied the leader's table."""
