@@ -7,6 +7,7 @@
 
 #include "apps/app_failover.h"
 #include "apps/app_ports.h"
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "kit/texts.h"
 #include "services/traffic/networks.h"
@@ -37,13 +38,19 @@ static bool reach_has(const struct mu_strings *list, const char *id)
     return has;
 }
 
-/* Would `next` let in an app that the list of `present` shuts out? */
+static bool is_closed(const struct mu_app *app)
+{
+    return app->has_reachable_from || (app->is_private && plug_is_compose_service(app));
+}
+
+/* Would `next` let in an app that `present` shuts out? A version without a list keeps the
+ * present one, also that of a Compose service: its callers may have needed none then. */
 static bool reach_widens(const struct mu_app *present, const struct mu_app *next)
 {
-    if (!present->has_reachable_from || reach_has(&present->reachable_from, "/")) {
+    if (!is_closed(present) || reach_has(&present->reachable_from, "/")) {
         return false;
     }
-    bool widens = !next->has_reachable_from;
+    bool widens = present->has_reachable_from && !next->has_reachable_from;
     for (size_t i = 0; i < next->reachable_from.count && !widens; i++) {
         widens = !reach_has(&present->reachable_from, next->reachable_from.v[i]);
     }
@@ -382,7 +389,8 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
     bool lacks_volumes = old->anonymous_volumes.count == 0 &&
                          present->anonymous_volumes.count > 0 &&
                          plug_same_text(old->image, present->image);
-    if (!lacks_volumes && present->backup_json == NULL && !present->has_reachable_from &&
+    bool widens = old->is_private && reach_widens(present, old);
+    if (!lacks_volumes && present->backup_json == NULL && !widens &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
         present->manual_settings.count == 0 && same_owners(old, present) &&
         old->direct_clients == present->direct_clients && same_failover(old, present)) {
@@ -396,8 +404,8 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
     if (present->backup_json != NULL && plug_backup_fits(present->backup_json, old)) {
         mu_text_set(&next->backup_json, present->backup_json);
     }
-    if (old->is_private && reach_widens(present, old)) {
-        next->has_reachable_from = true;
+    if (widens) {
+        next->has_reachable_from = present->has_reachable_from;
         mu_strings_copy(&next->reachable_from, &present->reachable_from);
     }
     /* Either value may guard the app: through the host's firewall, or through its own

@@ -171,6 +171,33 @@ static void only_marathons_undo_takes_a_protection_back(void **state)
     }
 }
 
+static struct mu_app *service_open_to(const char *group)
+{
+    struct mu_app *a = plain("x", 1);
+    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    a->is_private = true;
+    a->has_reachable_from = group != NULL;
+    if (group != NULL) {
+        mu_strings_add(&a->reachable_from, group);
+    }
+    return a;
+}
+
+static void a_rollback_neither_opens_a_service_nor_drops_its_list(void **state)
+{
+    (void)state;
+    for (int has_list = 0; has_list < 2; has_list++) {
+        struct mu_app *present = service_open_to(has_list ? "/blog" : NULL);
+        struct mu_app *old = service_open_to(has_list ? NULL : "/blog");
+        const struct mu_app *next = plug_protected_version(old, present, NULL, NULL);
+        assert_int_equal(next->has_reachable_from, has_list);
+        assert_int_equal(next->reachable_from.count, has_list);
+        mu_app_unref(next);
+        mu_app_unref(old);
+        mu_app_unref(present);
+    }
+}
+
 /* ---- the last good version ---- */
 
 #define assert_good(w, cmd) assert_view(w, MU_Q_APP_VERSIONS, PLUG_VERSION_GOOD "/a", cmd)
@@ -236,6 +263,7 @@ int main(void)
         cmocka_unit_test(scalings_that_tasks_hold_do_not_count),
         cmocka_unit_test(failed_releases_leave_the_way_back),
         cmocka_unit_test(only_marathons_undo_takes_a_protection_back),
+        cmocka_unit_test(a_rollback_neither_opens_a_service_nor_drops_its_list),
         cmocka_unit_test(a_version_is_good_when_its_release_has_succeeded),
         cmocka_unit_test(a_first_version_and_a_stopped_one_that_serves_count_as_good),
     };
