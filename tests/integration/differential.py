@@ -15,7 +15,7 @@ from cluster import Failed
 from differential_kit import FOLDER, PEER, NativeHost, Project, one_host, plain_container, prepare_host
 
 RECORDED_SEEDS = range(4)
-SHORT_NATIVE = "connections", "mounts", "process"  # the projects that CI also runs on a native host
+SHORT_NATIVE = "connections", "mounts", "process", "strangers"  # the projects that CI also runs on a native host
 REFUSED = {"refused": "yes"}  # the report of a project that needs an engine
 NOTHING = "(nothing)"
 
