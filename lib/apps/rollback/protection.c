@@ -38,16 +38,20 @@ static bool reach_has(const struct mu_strings *list, const char *id)
     return has;
 }
 
-static bool is_closed(const struct mu_app *app)
+/* A Compose service needs no list to be closed. If it has other shared networks than
+ * `next`, these may have taken the place of a list. */
+static bool is_closed(const struct mu_app *app, const struct mu_app *next)
 {
-    return app->has_reachable_from || (app->is_private && plug_is_compose_service(app));
+    return app->has_reachable_from ||
+           (app->is_private && plug_is_compose_service(app) &&
+            mu_strings_equal(&app->shared_networks, &next->shared_networks));
 }
 
 /* Would `next` let in an app that `present` shuts out? A version without a list keeps the
  * present one, also that of a Compose service: its callers may have needed none then. */
 static bool reach_widens(const struct mu_app *present, const struct mu_app *next)
 {
-    if (!is_closed(present) || reach_has(&present->reachable_from, "/")) {
+    if (!is_closed(present, next) || reach_has(&present->reachable_from, "/")) {
         return false;
     }
     bool widens = present->has_reachable_from && !next->has_reachable_from;

@@ -186,12 +186,17 @@ static struct mu_app *service_open_to(const char *group)
 static void a_rollback_neither_opens_a_service_nor_drops_its_list(void **state)
 {
     (void)state;
-    for (int has_list = 0; has_list < 2; has_list++) {
+    enum { LIST_REMOVED, LIST_ADDED, LIST_REPLACED };
+    for (int change = LIST_REMOVED; change <= LIST_REPLACED; change++) {
+        bool has_list = change == LIST_ADDED;
         struct mu_app *present = service_open_to(has_list ? "/blog" : NULL);
         struct mu_app *old = service_open_to(has_list ? NULL : "/blog");
+        if (change == LIST_REPLACED) {
+            mu_strings_add(&present->shared_networks, "/networks/blog");
+        }
         const struct mu_app *next = plug_protected_version(old, present, NULL, NULL);
-        assert_int_equal(next->has_reachable_from, has_list);
-        assert_int_equal(next->reachable_from.count, has_list);
+        assert_int_equal(next->has_reachable_from, change != LIST_REMOVED);
+        assert_int_equal(next->reachable_from.count, change != LIST_REMOVED);
         mu_app_unref(next);
         mu_app_unref(old);
         mu_app_unref(present);
