@@ -6,6 +6,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "kit/texts.h"
 
 enum { CALLERS_TEXT_MAX = 64 * 1024 };
 
@@ -39,6 +40,7 @@ static void print_lines_to_add(struct cli_session *s, const json_t *services)
 {
     size_t i;
     const json_t *service;
+    bool lists_all = false;
     cli_hint(s, "  services:");
     json_array_foreach (services, i, service) {
         MU_AUTO_BUF(callers, CALLERS_TEXT_MAX);
@@ -49,6 +51,18 @@ static void print_lines_to_add(struct cli_session *s, const json_t *services)
         cli_hint(s, "      x-muster:");
         cli_hint(s, "        reachableFrom: [%s]  # called by %s", mu_buf_str(&groups),
                  mu_buf_str(&callers));
+        size_t k;
+        const json_t *group;
+        json_array_foreach (json_object_get(service, "reachable_from"), k, group) {
+            lists_all |= plug_same_text(json_string_value(group), "/");
+        }
+    }
+    if (lists_all) {
+        cli_hint(s,
+                 "'/' opens a service to all containers, including previews. Only that "
+                 "covers callers on a bridge, so move them to the private network and "
+                 "list their projects instead. Leave it out if the caller was this "
+                 "project itself, before it left the bridge.");
     }
 }
 

@@ -477,11 +477,10 @@ static bool isolates_groups(void *instance)
     return ((const struct services *)instance)->leader.network.isolates_groups;
 }
 
-/* A new leader does not know the exemptions yet. */
 static bool bridge_gives_access(void *instance, const char *id)
 {
     const struct svl_leader *l = &((const struct services *)instance)->leader;
-    return l->feed != NULL && (!l->is_open || prl_bridge_gives_access(&l->network, id));
+    return l->feed != NULL && prl_bridge_gives_access(&l->network, id);
 }
 
 static void on_listen(void *instance, mu_request_count_cb cb, void *arg)

@@ -81,8 +81,8 @@ static size_t place_of_port(const struct svl_vip *v, uint16_t port)
 bool svl_vips_exclude(const char *member, const struct svc_service *s)
 {
     /* The segments follow the second blank. */
-    return member != NULL &&
-           (s == NULL || s->is_closed || strchr(member, ' ') != strrchr(member, ' '));
+    return member != NULL && (s == NULL || s->is_closed || s->is_of_project ||
+                              strchr(member, ' ') != strrchr(member, ' '));
 }
 
 struct svl_vip_use *svl_vips_use(struct svl_catalog *c,

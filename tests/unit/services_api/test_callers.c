@@ -280,6 +280,34 @@ static void a_new_project_inherits_nothing_from_its_name(void **state)
     assert_false(reaches("/blog/web", "/shop/db") || reaches("/shop/web", "/blog/web"));
 }
 
+static void a_renamed_service_keeps_its_callers_by_an_alias(void **state)
+{
+    (void)state;
+    start_old_cluster();
+    upgrade();
+    report_call("/blog/web", "/shop/db", true);
+    (void)close_project("/shop", true);
+    put("/shop/postgres", "'aliases':['db']," SERVICE);
+    world_delete("/shop/db");
+    world_run(5000);
+    assert_true(reaches("/blog/web", "/shop/postgres"));
+    assert_has(advice(), "/shop/postgres is still open");
+}
+
+static void an_old_project_that_leaves_the_bridge_keeps_its_callers(void **state)
+{
+    (void)state;
+    start();
+    put("/shop/db", "'labels':{" LABEL "}," BRIDGE);
+    put("/blog/web", "'labels':{" LABEL "}," BRIDGE);
+    upgrade();
+    put("/shop/db", SERVICE);
+    put("/new/db", SERVICE);
+    world_run(2000);
+    assert_true(reaches(NULL, "/shop/db"));
+    assert_false(reaches(NULL, "/new/db"));
+}
+
 static void a_failed_commit_is_repeated(void **state)
 {
     (void)state;
@@ -412,6 +440,8 @@ int main(void)
         WORLD_TEST(no_host_gets_a_table_before_the_jobs_are_known),
         WORLD_TEST(a_silent_host_keeps_a_project_open),
         WORLD_TEST(a_new_project_inherits_nothing_from_its_name),
+        WORLD_TEST(a_renamed_service_keeps_its_callers_by_an_alias),
+        WORLD_TEST(an_old_project_that_leaves_the_bridge_keeps_its_callers),
         WORLD_TEST(a_failed_commit_is_repeated),
         WORLD_TEST(the_status_names_a_refusal_until_it_is_allowed),
         WORLD_TEST(a_project_is_open_to_bridges_only_while_it_is_on_one),

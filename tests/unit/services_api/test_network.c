@@ -199,7 +199,7 @@ static void the_network_sleeps_until_needed_and_stores_blocks_first(void **state
     world_store_load(false);
     run(1000);
     assert_non_null(mu_map_get(&COPY->nodes, SVC_RANGE_ID));
-    assert_int_equal(w.store.entries.count, 0);
+    assert_null(mu_map_get(&w.store.entries, "range"));
     assert_has(body_of(prl_write_network), "'is_ready':true");
 
     w.store.is_slow = true;

@@ -224,6 +224,26 @@ void prl_callers_heard(struct prl_network *n, const struct svc_line *line)
     }
 }
 
+/* A renamed service keeps its callers if it has its former name as an alias. */
+static void follow_renames(struct prl_network *n)
+{
+    struct prl_exemptions *x = &n->callers.exemptions;
+    mu_map_foreach (call, &x->calls) {
+        const char *service = prl_call_service(call->key);
+        if (mu_map_get(&n->catalog->table.services, service) != NULL) {
+            continue;
+        }
+        mu_auto_free char *caller = plug_copy(call->key, strcspn(call->key, " "));
+        mu_map_foreach (e, &n->catalog->table.services) {
+            const struct svc_service *s = e->value;
+            if (svc_has_group(s->id, service, svc_group_len(service)) &&
+                plug_is_listed(&s->aliases, strrchr(service, '/') + 1)) {
+                note_call(x, caller, s->id);
+            }
+        }
+    }
+}
+
 bool prl_callers_close(struct prl_network *n, const char *project)
 {
     if (!n->callers.is_known || !note_mentions(n, project)) {
@@ -252,8 +272,9 @@ static void admit_definition(void *arg, const char *id, const struct mu_app *def
     }
 }
 
-/* This version stores the exemptions together with the range. So a range without them
- * proves an upgrade, and a new or lost store exempts nobody. */
+/* This version never stores the range without the exemptions, so that proves an upgrade.
+ * Without both, a private app proves a lost store, which exempts nobody. Projects on a
+ * bridge were open anyway. */
 static bool read_exemptions(struct prl_network *n)
 {
     struct prl_exemptions *x = &n->callers.exemptions;
@@ -265,12 +286,14 @@ static bool read_exemptions(struct prl_network *n)
         n->store->report_damage(n->part, "the list of open projects is damaged");
         return false;
     }
-    if (rc != 0 || !n->has_range) {
-        return rc >= 0;
+    if (rc != 0) {
+        return rc > 0;
     }
-    n->callers.must_store = n->catalog->has_apps &&
-                            each_definition(n->catalog, admit_definition, x) &&
-                            note_mentions(n, NULL);
+    bool is_lost = !n->has_range && n->catalog->private_count > 0;
+    n->callers.must_store =
+        n->catalog->has_apps &&
+        (is_lost ||
+         (each_definition(n->catalog, admit_definition, x) && note_mentions(n, NULL)));
     return n->callers.must_store;
 }
 
@@ -342,6 +365,7 @@ void prl_callers_tick(struct prl_network *n)
         !n->catalog->has_apps || !n->catalog->has_tasks || n->awaited->count > 0) {
         return;
     }
+    follow_renames(n);
     struct census s;
     if (take_census(n->catalog, &s)) {
         prl_exemptions_prune(

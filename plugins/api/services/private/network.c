@@ -18,7 +18,7 @@
 #define ISOLATED_KEY "isolated"
 
 enum {
-    STORE_WAIT_MS = 5000,
+    STORE_WAIT_MS = 60 * 1000, /* a table without the exemptions ends connections */
     HOSTS_WAIT_MS = 10 * 1000, /* for the feeds of hosts that may tell of blocks */
     RETRY_MS = 1000,
 };
@@ -567,8 +567,6 @@ bool prl_network_is_known(const struct prl_network *n)
 {
     struct mu_slice value;
     struct mu_error err;
-    /* Without the exemptions, the hosts would cut the connections between old projects.
-     */
     if (n->has_read) {
         return n->callers.is_known;
     }

@@ -69,7 +69,7 @@ void prl_openings_write(const struct prl_network *n,
 
 bool prl_bridge_gives_access(const struct prl_network *n, const char *id)
 {
-    bool is_any_open = false;
+    bool is_any_open = !prl_network_is_known(n); /* a new leader cannot tell yet */
     mu_map_foreach (e, &n->catalog->apps) {
         const struct svl_app *a = e->value;
         const struct svc_service *s = mu_map_get(&n->catalog->table.services, a->id);
@@ -136,7 +136,13 @@ static void advise_on_exemption(void *arg, const struct prl_remedy *r)
     }
     (void)mu_buf_puts(&text, ". To state that in its file, ");
     put_remedy(r, &text);
-    (void)mu_buf_puts(&text, ". An empty list refuses them");
+    /* No list has ever kept out the groups below a service's own. */
+    bool is_any_below = false;
+    for (size_t i = 0; i < r->callers.count; i++) {
+        is_any_below |= svc_is_in_group_of(r->callers.v[i], r->app->id);
+    }
+    (void)mu_buf_puts(&text, is_any_below ? ". A later deploy can then remove them"
+                                          : ". An empty list refuses them");
     mu_strings_add(a->out, mu_buf_str(&text));
 }
 

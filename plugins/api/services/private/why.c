@@ -139,6 +139,11 @@ static void explain_not_listed(const struct question *q, struct mu_buf *text)
         (void)mu_buf_printf(text, "Add \"%.*s\" to reachableFrom of %s.",
                             (int)svc_member_id_len(from->member.data), from->member.data,
                             app);
+        if (to->service->exempt_callers.count > 0 && !to->def->has_reachable_from) {
+            (void)mu_buf_puts(text,
+                              " List its present callers too, which 'muster status' "
+                              "names.");
+        }
     } else {
         (void)mu_buf_printf(
             text,
