@@ -108,6 +108,9 @@ def open_part(part):
         check(s.inside("echo $WORD") == ["undeployed"], "a deploy takes the stored value")
 
         s.run("volume", "restore", "shop", "--backup=latest")
+        # The master catches up on the nightly backup, so the volume's latest one may be of this run.
+        stored = json.loads(s.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][-1]
+        s.run("volume", "restore", "shop/web", f"--backup={stored['id']}")
         s.wait_served(page="second", notes="edited", picture="uploaded")
         found = s.inside("cat /orders/table; busybox stat -c %u:%g /orders/table")
         check(found == ["saved", "70:71"], "the backup has the bytes and their owner", found)
