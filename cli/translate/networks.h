@@ -2,7 +2,8 @@
  *
  * A project has one of two forms. In the private form, its services are in the cluster's
  * private network, and Compose's `networks` become segments of it. In the bridge form,
- * they are on Docker's default bridge, and each known port is open on its host. */
+ * they are on Docker's default bridge, and each known port has a port on its host
+ * (apps/compose/host_ports.h). */
 #ifndef MU_CLI_TRANSLATE_NETWORKS_H
 #define MU_CLI_TRANSLATE_NETWORKS_H
 

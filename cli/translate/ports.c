@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "apps/compose/host_ports.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/translate/carried.h"
@@ -110,9 +111,8 @@ static bool may_bind(struct cmp_run *r,
     unsigned number = (unsigned)cmp_number(entry, "target", 0);
     if (!a->is_private) {
         cmp_warn(r, entry,
-                 "Port %u is bound to %s, so it gets no public port. Like every port, it "
-                 "has a random port on its host, which the host's network can reach. "
-                 "With --network=private, 127.0.0.1 means the gateways' loopback.",
+                 "Port %u is bound to %s, so it gets no public port. With "
+                 "--network=private, 127.0.0.1 means the gateways' loopback.",
                  number, ip);
     } else if (!cmp_begins(ip, "127.") && strcmp(ip, "::1") != 0) {
         cmp_error(r, entry,
@@ -583,19 +583,77 @@ void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count
     }
 }
 
+static void set_port_label(struct cmp_app *a, const char *key, json_t *value)
+{
+    if (!json_is_object(json_object_get(a->json, "labels"))) {
+        cmp_json_set(a->json, "labels", json_object());
+    }
+    cmp_json_set(json_object_get(a->json, "labels"), key, value);
+}
+
+/* Whether the translation has named the mapping, and not `x-muster`. */
+static bool has_made_name(const json_t *mapping)
+{
+    mu_auto_free char *name =
+        mu_xasprintf("%s-%d", cli_is(mapping, "protocol", "udp") ? "udp" : "tcp",
+                     (int)cli_integer(mapping, "containerPort"));
+    return cli_is(mapping, "name", name);
+}
+
+bool cmp_is_private_host_port(const json_t *app, const json_t *mapping)
+{
+    const json_t *label =
+        json_object_get(json_object_get(app, "labels"), PLUG_LABEL_HOST_PORTS);
+    return cli_find(json_object_get(app, "networks"), "name", MU_PRIVATE_NETWORK) ==
+               NULL &&
+           has_made_name(mapping) &&
+           !plug_is_public_on_host(json_string_value(label), cli_text(mapping, "name"));
+}
+
+static bool asks_for_host_port(const struct cmp_app *a, const json_t *mapping)
+{
+    /* `x-muster` may have set a number. */
+    bool asks = cli_integer(mapping, "hostPort") != 0;
+    for (size_t i = 0; i < a->ports.count; i++) {
+        const struct cmp_port *p = &a->ports.v[i];
+        asks |= p->is_on_host && p->number == cli_integer(mapping, "containerPort") &&
+                p->is_udp == cli_is(mapping, "protocol", "udp");
+    }
+    return asks;
+}
+
+/* A new label restarts the service, so only a service that needs it gets it. */
+static void label_host_ports(struct cmp_app *a)
+{
+    MU_AUTO_BUF(names, CMP_TEXT_MAX);
+    size_t i;
+    const json_t *mapping, *container = json_object_get(a->json, "container");
+    bool is_needed = false;
+    json_array_foreach (json_object_get(container, "portMappings"), i, mapping) {
+        const char *name = cli_text(mapping, "name");
+        bool asks = asks_for_host_port(a, mapping);
+        is_needed |= has_made_name(mapping) && asks != plug_is_public_on_host(NULL, name);
+        if (asks) {
+            (void)mu_buf_printf(&names, ",%s", name);
+        }
+    }
+    if (is_needed) {
+        set_port_label(a, PLUG_LABEL_HOST_PORTS, json_sprintf("%s,", mu_buf_str(&names)));
+    }
+}
+
 void cmp_ports_label(struct cmp_app *a)
 {
+    if (!a->is_private) {
+        label_host_ports(a);
+    }
     for (size_t i = 0; i < a->ports.count; i++) {
         const struct cmp_port *p = &a->ports.v[i];
         if (p->written == 0) {
             continue;
         }
         mu_auto_free char *key = mu_xasprintf(LABEL_MOVED "%u", p->written);
-        if (!json_is_object(json_object_get(a->json, "labels"))) {
-            cmp_json_set(a->json, "labels", json_object());
-        }
-        cmp_json_set(json_object_get(a->json, "labels"), key,
-                     json_sprintf("%u", p->published));
+        set_port_label(a, key, json_sprintf("%u", p->published));
     }
 }
 

@@ -52,10 +52,9 @@ static const char *const instance_states[] = {[SVC_UNKNOWN] = "unknown",
                                               [SVC_DOWN] = "down",
                                               [SVC_LEAVING] = "leaving"};
 static const char *const node_kinds[] = {
-    [SVC_LEADER] = "leader",      [SVC_MASTER] = "master",
-    [SVC_AGENT] = "agent",        [SVC_FRAMEWORK] = "framework",
-    [SVC_KEPT] = "kept",          [SVC_RANGE] = "range",
-    [SVC_PEER] = "peer",          [SVC_SITE] = "site",
+    [SVC_LEADER] = "leader",       [SVC_MASTER] = "master", [SVC_AGENT] = "agent",
+    [SVC_FRAMEWORK] = "framework", [SVC_KEPT] = "kept",     [SVC_RANGE] = "range",
+    [SVC_PEER] = "peer",           [SVC_SITE] = "site",     [SVC_SOURCE] = "source",
     [SVC_ALL_SITES] = "all_sites"};
 
 /* ---- the rules for values ---- */
@@ -747,6 +746,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_flag(&w, "spares_ipv6", line->spares_ipv6);
     put_flag(&w, "roles", line->checks_roles);
     put_flag(&w, "passwords", line->checks_passwords);
+    put_flag(&w, "filters_ports", line->filters_ports);
     put_flag(&w, "own_tls", line->has_own_tls);
     put_flag(&w, "passes", line->passes);
     plug_kv_optional(&w, "port_id", line->port_id);
@@ -784,6 +784,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->spares_ipv6 = get_flag(o, "spares_ipv6", bad);
     line->checks_roles = get_flag(o, "roles", bad);
     line->checks_passwords = get_flag(o, "passwords", bad);
+    line->filters_ports = get_flag(o, "filters_ports", bad);
     line->has_own_tls = get_flag(o, "own_tls", bad);
     line->passes = get_flag(o, "passes", bad);
     line->port_id = get_text(o, "port_id", svc_is_id, bad);

@@ -15,6 +15,8 @@
 #define SVC_FEED_PATH "/muster/services/feed"
 #define SVC_FEED_PROTOCOL "muster-services" /* the value of the header Upgrade */
 #define SVC_OWN_FILE "file" /* in place of a version: one of --gateway_certificates */
+/* The id of the problem of a host that says `filters_ports`, but fails to do so. */
+#define SVC_PORTS_PROBLEM "port filter"
 
 enum svc_limits {
     SVC_WORD_MAX = 128,
@@ -128,6 +130,7 @@ struct svc_line {
     bool spares_ipv6;      /* SVC_LINE_HELLO: an upgraded gateway that could serve IPv6 */
     bool checks_roles;     /* SVC_LINE_HELLO: the host knows role_path */
     bool checks_passwords; /* SVC_LINE_HELLO: the host knows credentials */
+    bool filters_ports;    /* SVC_LINE_HELLO: see apps/compose/host_ports.h */
     bool has_own_tls; /* SVC_LINE_HELLO: it has trusted proxies or certificate files */
     bool passes;
     const char *port_id;

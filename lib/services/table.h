@@ -179,7 +179,8 @@ struct svc_block {
  * SVC_RANGE is the private network's range, in `ip` and prefix_bits. SVC_PEER is a host
  * in that network: its host name, and the address and port of its tunnel.
  * SVC_SITE is a host name whose certificate the cluster looks after. SVC_ALL_SITES says
- * that the leader has told all of these. */
+ * that the leader has told all of these. SVC_SOURCE is the address from which an agent
+ * connects to the leader, if it advertises another one. */
 enum svc_node_kind {
     SVC_LEADER = 1,
     SVC_MASTER,
@@ -189,7 +190,8 @@ enum svc_node_kind {
     SVC_RANGE,
     SVC_PEER,
     SVC_SITE,
-    SVC_ALL_SITES
+    SVC_ALL_SITES,
+    SVC_SOURCE
 };
 struct svc_node {
     char *id; /* unique among all kinds */

@@ -135,6 +135,7 @@ scripts = [
     ['header_limit', 300, 'root'],
     ['host_credentials', 600, 'root zookeeper'],
     ['host_runtimes', 300, 'root'],
+    ['host_ports', 300, 'root docker zookeeper'],
     ['host_users', 600, 'root docker', {'release': previous_release}],
     ['host_users_native', 300, 'root docker', {'script': 'host_users', 'args': ['native'], 'release': previous_release}],
     ['https_story', 600, 'root zookeeper debian_13'],

@@ -67,6 +67,7 @@ static const struct key_rule key_rules[] = {
     /* labels */
     {"labels.MUSTER_COMPOSE_CONTAINER_NAME", "container_name", AS_IS, NULL, NULL},
     {"labels.MUSTER_COMPOSE_FILES_*", "files of a bind mount", NULL, ANY, " volumes "},
+    {"labels.MUSTER_COMPOSE_HOST_PORTS", "public host ports", NULL, ANY, " ports "},
     {"labels.MUSTER_COMPOSE_IMAGE_ID", "image ID", NULL, ANY, " image "},
     {"labels.MUSTER_COMPOSE_REPAIRS_*", "files of a bind mount", NULL, ANY, " volumes "},
     {"labels.MUSTER_COMPOSE_RERUN", NULL, NULL, ANY, " restart x-muster.schedule "},

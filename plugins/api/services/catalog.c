@@ -10,7 +10,9 @@
 #include "kept.h"
 #include "kit/alloc.h"
 #include "kit/leadership.h"
+#include "kit/texts.h"
 #include "nodes.h"
+#include "open_ports.h"
 #include "services/codec.h"
 #include "services/reach.h"
 
@@ -61,6 +63,7 @@ create_task(struct svl_catalog *c, const char *id, const struct mu_task_info *in
     mu_list_init(&t->served);
     svl_discovery_read(info, &t->discovery);
     read_host_ports(t, &info->resources);
+    t->private_ports = svl_private_ports_format(info);
     read_network_labels(t, &info->labels);
     return t;
 }
@@ -78,6 +81,7 @@ static void destroy_task(struct svl_catalog *c, struct svl_task *t)
     svl_discovery_release(&t->discovery);
     mu_app_unref(t->def);
     free(t->host_ports);
+    free(t->private_ports);
     free(t->name);
     free(t->ip);
     free(t->member);
@@ -160,8 +164,17 @@ void svl_catalog_publish_members(struct svl_catalog *c, const char *agent_id)
 void svl_catalog_agent_seen(struct svl_catalog *c, const char *id, const char *ip)
 {
     struct svl_agent *a = mu_map_get(&c->agents, id);
-    if (a != NULL && a->ip == NULL && svl_is_usable_ip(ip)) {
+    if (a == NULL || !svl_is_usable_ip(ip)) {
+        return;
+    }
+    bool is_other =
+        a->ip != NULL && strcmp(ip, a->ip) != 0 && strncmp(ip, "127.", 4) != 0;
+    const char *source = is_other ? ip : NULL;
+    if (a->ip == NULL) {
         mu_text_set(&a->seen_ip, ip);
+    }
+    if (a->ip == NULL || !plug_same_text(a->source_ip, source)) {
+        mu_text_set(&a->source_ip, source);
         svl_catalog_agent(c, id);
     }
 }

@@ -31,7 +31,8 @@ void svl_catalog_agent(struct svl_catalog *c, const char *id);
 /* The result of `place` may have changed for the agent's tasks. */
 void svl_catalog_publish_members(struct svl_catalog *c, const char *agent_id);
 void svl_catalog_framework(struct svl_catalog *c, const char *id);
-/* The agent's feed comes from this address. It serves if the agent advertises none. */
+/* The agent's feed comes from this address. It serves if the agent advertises none,
+ * and as its SVC_SOURCE otherwise. */
 void svl_catalog_agent_seen(struct svl_catalog *c, const char *id, const char *ip);
 /* Only notes what to read. Returns true if svl_catalog_settle() has work now. */
 bool svl_catalog_event(struct svl_catalog *c, const struct mu_event *ev);

@@ -12,6 +12,7 @@ services_api_sources = files(
     'leader.c',
     'lost_gateway.c',
     'nodes.c',
+    'open_ports.c',
     'plugin.c',
     'private/answers.c',
     'private/blocks.c',

@@ -91,6 +91,8 @@ bool svl_agent_read(struct svl_catalog *c, struct svl_agent *a)
     a->is_listed = c->core->query(c->core, MU_Q_AGENTS, a->id, on_agent_row, &r) > 0;
     set_node(c, plug_format("agent:%s", a->id), SVC_AGENT, NULL,
              a->is_listed ? a->ip : NULL, r.port);
+    set_node(c, plug_format("source:%s", a->id), SVC_SOURCE, NULL,
+             a->is_listed ? a->source_ip : NULL, 0);
     return r.has_moved;
 }
 
@@ -112,6 +114,7 @@ void svl_agent_tidy(struct svl_catalog *c, struct svl_agent *a)
         free(a->hostname);
         free(a->ip);
         free(a->seen_ip);
+        free(a->source_ip);
         free(mu_map_remove(&c->agents, a->id));
     }
 }

@@ -13,6 +13,7 @@
 #include "kit/leadership.h"
 #include "kit/list.h"
 #include "lost_gateway.h"
+#include "open_ports.h"
 #include "rights/viewer.h"
 #include "services/traffic/names.h"
 #include "sites.h"
@@ -1037,6 +1038,9 @@ void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *r
         if (a->def != NULL && a->def->exposed_options.count > 0 && !a->is_deleted &&
             sees_app(&r, a)) {
             svl_sites_tell_of_passwords(&l->catalog, l->feed, a->def, reader);
+        }
+        if (a->tasks != NULL && sees_app(&r, a)) {
+            svl_open_ports_tell(a, l->feed, reader);
         }
     }
     visit_hosts(&r, tell_of_host);

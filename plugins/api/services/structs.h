@@ -15,6 +15,7 @@ struct svl_agent {
     char *hostname;
     char *ip;        /* at which others reach its tasks; NULL: not known */
     char *seen_ip;   /* see svl_catalog_agent_seen() */
+    char *source_ip; /* see SVC_SOURCE */
     bool is_listed;  /* MU_Q_AGENTS has it. Otherwise it stays only for its tasks */
     bool is_awaited; /* it has not returned to this leader yet */
     bool routes_traffic, is_connected;
@@ -114,6 +115,7 @@ struct svl_task {
     const struct mu_app *def; /* a reference to its version of the app; NULL: not known */
     uint16_t *host_ports;
     size_t host_port_count;
+    char *private_ports; /* see open_ports.h */
     struct svl_vip_uses vips;
     uint32_t fitness;
     bool was_fit;            /* now, earlier, or perhaps under an earlier leader */

@@ -16,6 +16,7 @@
 #include "kit/tree.h"
 #include "local_table.h"
 #include "names/protocol.h"
+#include "port_filter.h"
 #include "private/private.h"
 #include "program.h"
 
@@ -35,7 +36,8 @@ struct trf_duties {
     struct mu_timer *retiring_timer;
     struct trf_table table;
     struct prv_network *private_network;
-    struct mu_error names_error; /* why the names have not started */
+    struct trf_port_filter *port_filter; /* NULL: the rules are not ours */
+    struct mu_error names_error;         /* why the names have not started */
 
     /* The parts that are closing, and what happens when the last is closed. */
     size_t closing_count;
@@ -153,6 +155,14 @@ static void close_names(struct trf_duties *d, bool must_end)
     }
 }
 
+static void close_port_filter(struct trf_duties *d, bool must_end)
+{
+    if (d->port_filter != NULL) {
+        d->closing_count++;
+        trf_port_filter_close(mu_steal(&d->port_filter), must_end, on_duty_closed, d);
+    }
+}
+
 static void close_the_rest(struct trf_duties *d, bool must_end)
 {
     struct trf_table *t = &d->table;
@@ -174,6 +184,8 @@ static void close_the_rest(struct trf_duties *d, bool must_end)
 static void end_unwanted(struct trf_duties *d)
 {
     close_names(d, true);
+    /* No later agent would keep the rules up to date. */
+    close_port_filter(d, true);
     if (!d->settings.wants_gateway && !d->settings.wants_names && d->dir != NULL) {
         close_the_rest(d, true);
         trf_table_report_absence(&d->table, trf_duties_refusal(&d->settings));
@@ -197,6 +209,7 @@ void trf_duties_close(struct trf_duties *d, mu_cb closed_cb, void *arg)
     }
     /* The tasks' resolv.conf names our server, so without it they would find no name. */
     bool must_end = d->settings.is_local && tasks == 0;
+    close_port_filter(d, d->settings.is_local && count_tasks(d, INT64_MAX) == 0);
     close_names(d, must_end);
     close_the_rest(d, must_end);
     d->closing_count++;
@@ -343,6 +356,10 @@ static void start_names(struct trf_duties *d, const struct trf_claim *claim)
                      err.text);
         }
     }
+    if (d->is_network_ours) {
+        d->port_filter = trf_port_filter_open(d->core, &d->table);
+        d->table.hello.filters_ports = d->settings.wants_names;
+    }
     if (d->table.names != NULL && !d->settings.wants_names) {
         d->host->log(
             d->host, MU_INFO,
@@ -441,6 +458,9 @@ void trf_duties_resolver(const struct trf_duties *d,
                          struct mu_buf *out_search)
 {
     const struct trf_table *t = &d->table;
+    if (d->port_filter != NULL) {
+        trf_port_filter_expect(d->port_filter, task);
+    }
     /* A server without a table would delay each lookup that goes through the list. */
     if (serves_names(d) && !(d->is_walled && has_own_network(task)) &&
         (t->copy.is_complete || !trf_feed_is_refused(t->feed))) {

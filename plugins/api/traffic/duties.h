@@ -37,7 +37,7 @@ struct trf_duties *trf_duties_open(const struct mu_host *host,
                                    const struct mu_core *core,
                                    struct prv_leases *leases,
                                    const struct trf_settings *settings);
-/* As `resolver` of struct mu_traffic_host. */
+/* As `resolver` of struct mu_traffic_host. This also closes the task's private ports. */
 void trf_duties_resolver(const struct trf_duties *d,
                          const struct mu_task_info *task,
                          struct mu_buf *out_server,

@@ -1,6 +1,6 @@
 # The folder names/ is a program of its own, which the top-level meson.build builds.
 traffic_sources = files('addresses.c', 'claims.c', 'codec_askers.c', 'duties.c', 'feed.c', 'local_table.c', 'name_server.c', 'netlink.c', 'network.c', 'plugin.c',
-    'program.c', 'store.c', 'table_watch.c')
+    'port_filter.c', 'program.c', 'store.c', 'table_watch.c')
 traffic_sources += files('private/calls.c', 'private/chains.c', 'private/direct.c', 'private/drains.c', 'private/engine_rules.c', 'private/filter.c', 'private/forwarding.c', 'private/rules.c')
 traffic_sources += files('private/leases.c', 'private/links.c', 'private/loss.c', 'private/paths.c', 'private/plan.c', 'private/private.c', 'private/routes.c', 'private/tunnel.c')
 traffic_sources += files('transit/barriers.c', 'transit/guard.c', 'transit/sides.c', 'transit/sysctl.c', 'transit/watch.c')

@@ -567,6 +567,11 @@ int trf_ipv6_rules_count(const char *table)
     return count_rules(NFPROTO_IPV6, table, NULL);
 }
 
+int trf_inet_rules_count(const char *table)
+{
+    return count_rules(NFPROTO_INET, table, NULL);
+}
+
 static void on_counter(void *arg, struct kernel_bytes payload)
 {
     static const uint16_t path[] = {NFTA_RULE_EXPRESSIONS, NFTA_LIST_ELEM, NFTA_EXPR_DATA,

@@ -74,6 +74,7 @@ void trf_transactions_read(struct trf_transactions *t);
 int trf_rules_count(const char *table);
 int trf_chain_rules_count(const char *table, const char *chain);
 int trf_ipv6_rules_count(const char *table);
+int trf_inet_rules_count(const char *table);
 /* The packets that the counter has seen with which this chain begins. 0 after an error.
  */
 uint64_t trf_packets_count(const char *table, const char *chain);

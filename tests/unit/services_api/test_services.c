@@ -321,8 +321,9 @@ static void vips_are_shared_and_take_no_address_of_the_cluster(void **state)
     assert_has(world_report(""), "A master or an agent has this address");
     assert_non_null(mu_map_get(&COPY->nodes, "framework:K"));
     assert_non_null(mu_map_get(&COPY->nodes, "kept:10.0.1.1:8080"));
-    /* 3 agents, 2 frameworks, the leader, and a master with its 2 ports */
-    assert_int_equal(COPY->nodes.count, 9);
+    /* 3 agents, the address that one of them connects from, 2 frameworks, the leader, and
+     * a master with its 2 ports */
+    assert_int_equal(COPY->nodes.count, 10);
 }
 
 #define ALIASED(id)                                                                      \

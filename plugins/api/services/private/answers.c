@@ -1,6 +1,7 @@
 /* See answers.h. */
 #include "answers.h"
 
+#include "../open_ports.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "obstacles.h"
@@ -70,6 +71,9 @@ write_network_host(const struct prl_network *n, struct mu_jw *w, const char *id)
     MU_AUTO_BUF(of_engine, SENTENCE_MAX);
     bool is_native_only = prl_engine_obstacle_of(n, id, &of_engine);
     mu_jw_kv_string(w, "engine_obstacle", of_engine.data);
+    /* A filter runs nft only for a task. The names show that nft works before that. */
+    const struct svl_peer *p = mu_map_get(svl_feed_peers(n->feed), id);
+    mu_jw_kv_bool(w, "filters_ports", svl_filters_ports(n->feed, id) && p->has_names);
     mu_jw_object_end(w);
     return obstacle == PRL_NO_OBSTACLE && is_native_only ? PRL_OWN : obstacle;
 }
@@ -102,7 +106,7 @@ void prl_write_network(const struct prl_network *n,
     }
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "is_ready", ready > 0 && pending + hindered == 0);
-    mu_jw_kv_bool(w, "is_pending", pending > 0 && hindered == 0);
+    mu_jw_kv_bool(w, "is_pending", pending > 0 && (hindered == 0 || ready == 0));
     struct mu_strings problems = {0};
     prl_problems(n, &problems);
     write_sentences(w, "problems", &problems);

@@ -391,6 +391,7 @@ void records_of_node(const struct records_sink *to, const struct svc_node *n)
     case SVC_PEER:
     case SVC_SITE:
     case SVC_ALL_SITES:
+    case SVC_SOURCE:
         break;
     }
 }

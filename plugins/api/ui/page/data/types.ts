@@ -1160,6 +1160,7 @@ export interface NetworkHost {
   tasks: number; // Number of the host's tasks on the network.
   obstacle: string | null; // Why tasks on this host cannot join the network.
   engine_obstacle: string | null; // Why Docker containers on this host cannot join the network.
+  filters_ports: boolean; // Whether the host filters the unpublished ports of Compose projects in bridge mode.
 }
 
 export interface Network {
@@ -1169,7 +1170,7 @@ export interface Network {
   is_in_use: boolean; // Whether a host or an app has requested the private network.
   hosts: NetworkHost[]; // Network status of each host.
   is_ready: boolean; // Every connected agent can run tasks of the network.
-  is_pending: boolean; // Only the reports of new agents are missing.
+  is_pending: boolean; // Reports of new agents are missing, and could make the network ready or give it its first host.
   problems: string[]; // Problems that need attention, one message each.
   advice: string[]; // Recommendations, one message each.
 }
