@@ -21,6 +21,7 @@ struct cmp_port {
     unsigned written;   /* the file's number, if --port has changed `published` */
     bool is_loopback;   /* only the gateways' loopback has it */
     bool is_on_host;    /* the file asks for a port of the task's own host */
+    bool is_withheld;   /* it is in `ports`, but the service's networks are internal */
     bool is_guessed;    /* neither the file nor the image declares it */
 };
 

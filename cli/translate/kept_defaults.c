@@ -159,6 +159,19 @@ static bool has_unshared_network(const struct stored_service *s)
     return segments == NULL && strcmp(s->subject, "default") == 0;
 }
 
+static bool has_published_port(const struct stored_service *s)
+{
+    size_t i;
+    const json_t *entry, *container = json_object_get(s->task, "container");
+    json_array_foreach (json_object_get(s->task, "expose"), i, entry) {
+        if (cli_is(entry, "port", s->subject) && cli_integer(entry, "public") > 0) {
+            return true;
+        }
+    }
+    entry = cli_find(json_object_get(container, "portMappings"), "name", s->subject);
+    return has_field(entry, "hostPort") && !cmp_is_private_host_port(s->task, entry);
+}
+
 static bool has_finished_for_good(const struct stored_service *s)
 {
     if (s->a->is_job) {
@@ -229,6 +242,11 @@ static const struct kept_row {
                            "changes or when a service that waits for it restarts, as may "
                            "happen now, so remove a job that must never run again.",
                            .line = "x-muster: {rerun: false}"},
+    [CMP_KEPT_INTERNAL_PORT] =
+        {NULL, has_published_port,
+         "Its published port @ would close, because all its networks are internal. If "
+         "nobody uses the port, remove it from 'ports'.",
+         .remedy = "add a network that is not internal to the service"},
     [CMP_KEPT_ANY] = {NULL, would_run_once_more,
                       "It has exited, and its new definition would run it once more.",
                       .line = "deploy: {replicas: 0}"},

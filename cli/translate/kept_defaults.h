@@ -22,12 +22,13 @@ enum cmp_kept_default {
     CMP_KEPT_PROXIED_CLIENTS,
     CMP_KEPT_UNSHARED_NETWORK,
     CMP_KEPT_NO_RERUN,
+    CMP_KEPT_INTERNAL_PORT,
     /* Any old default, whose end gives the service new tasks. */
     CMP_KEPT_ANY,
 };
 
 /* Call this only if the file leaves the setting to the default. `subject` is the
- * variable, path or network, or NULL for the whole service. */
+ * variable, path, network or port's name, or NULL for the whole service. */
 void cmp_kept_guard(struct cmp_apps *all,
                     const struct cmp_app *a,
                     enum cmp_kept_default kept,

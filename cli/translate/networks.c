@@ -13,6 +13,28 @@ bool cmp_has_address(const struct cmp_app *a)
            !cmp_is(a->service, "network_mode", "none");
 }
 
+static bool is_internal_network(const struct cmp_apps *all, const char *key)
+{
+    return cmp_is(cmp_member(cmp_get(all->root, "networks"), key), "internal", "true");
+}
+
+bool cmp_is_internal(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    const struct cmp_node *joined = cmp_get(a->service, "networks");
+    if (cmp_first(joined) == NULL) {
+        /* Docker's own bridge is none of the file's networks. */
+        return cmp_has_address(a) && !cmp_is(a->service, "network_mode", "bridge") &&
+               is_internal_network(all, "default");
+    }
+    CMP_EACH(network, joined)
+    {
+        if (!is_internal_network(all, network->key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void cmp_networks_begin(struct cmp_apps *all, bool is_private)
 {
     const struct cmp_node *networks = cmp_get(all->root, "networks");
@@ -26,8 +48,8 @@ void cmp_networks_begin(struct cmp_apps *all, bool is_private)
     }
     if (!is_private && networks != NULL) {
         cmp_warn(all->r, networks,
-                 "'networks' has no effect outside the private network. All services use "
-                 "the default bridge of their host, and can reach each other.");
+                 "'networks' separates nothing outside the private network. All services "
+                 "use the default bridge of their host, and can reach each other.");
     }
 }
 
@@ -46,7 +68,7 @@ static void add_segment(struct cmp_apps *all, struct cmp_app *a, const char *net
         }
     }
     cmp_json_add(a->json, "segments",
-                 cmp_is(cmp_member(networks, network), "internal", "true")
+                 is_internal_network(all, network)
                      ? json_pack("{sssb}", "name", name, "internal", true)
                      : json_string(name));
 }
@@ -62,21 +84,11 @@ static void write_segments(struct cmp_apps *all, struct cmp_app *a)
     {
         add_segment(all, a, network->key);
     }
-    size_t index;
-    const json_t *segment, *segments = json_object_get(a->json, "segments");
-    const char *open = NULL;
-    json_array_foreach (segments, index, segment) {
-        open = json_is_string(segment) ? json_string_value(segment) : open;
-    }
-    if (open == NULL && cmp_get(a->service, "ports") != NULL && !a->is_job) {
-        cmp_warn(all->r, cmp_get(a->service, "ports"),
-                 "Muster publishes these ports, although all networks of '%s' are "
-                 "internal. Remove them if they must not be reachable from outside.",
-                 a->service->key);
-    }
+    const json_t *segments = json_object_get(a->json, "segments");
+    const char *first = json_string_value(json_array_get(segments, 0));
     /* Without the member, a job would get the segments of the app that it runs like. */
-    if (a->lender == NULL && json_array_size(segments) == 1 && open != NULL &&
-        strcmp(open, "default") == 0) {
+    if (a->lender == NULL && json_array_size(segments) == 1 && first != NULL &&
+        strcmp(first, "default") == 0) {
         (void)json_object_del(a->json, "segments");
     }
 }

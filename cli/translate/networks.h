@@ -15,6 +15,8 @@
 
 /* Whether the service has a network namespace with an address. */
 bool cmp_has_address(const struct cmp_app *a);
+/* Whether all networks of the service are internal. */
+bool cmp_is_internal(const struct cmp_apps *all, const struct cmp_app *a);
 /* Set `is_private` of each app. */
 void cmp_networks_begin(struct cmp_apps *all, bool is_private);
 /* Write `networks` and `segments`. */

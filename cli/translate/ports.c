@@ -196,7 +196,15 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
         if (!port.is_http && cmp_get(entry, "app_protocol") != NULL) {
             cmp_needless(all->r, "ports.app_protocol");
         }
-        port.published = published_number(all->r, a, entry, &port);
+        if (cmp_is_internal(all, a)) {
+            cmp_warn(all->r, entry,
+                     "Port %u is not published, because all networks of '%s' are "
+                     "internal.",
+                     port.number, a->service->key);
+            port.is_withheld = true;
+        } else {
+            port.published = published_number(all->r, a, entry, &port);
+        }
         add_app_port(a, port);
     }
     CMP_EACH(entry, cmp_get(a->service, "expose"))

@@ -222,6 +222,12 @@ static void finish_app(struct cmp_apps *all, size_t index)
     cmp_domains_resolve(all, a);
     cmp_networks_write(all, a);
     cmp_ports_write(all, a);
+    for (size_t i = 0; i < a->ports.count; i++) {
+        if (a->ports.v[i].is_withheld) {
+            cmp_kept_guard(all, a, CMP_KEPT_INTERNAL_PORT,
+                           cmp_port_name(all->r, &a->ports.v[i]));
+        }
+    }
     cmp_connections_write(all, a);
     if (!a->is_job) {
         cmp_health_write(all, a);

@@ -91,7 +91,7 @@ HARMLESS = [
 
 def write(folder, service, is_awaited=False):
     services = {"it": {"image": "app", **service}, **({"web": WAITS} if is_awaited else {})}
-    (folder / "compose.yaml").write_text(json.dumps({"services": services, "volumes": {"data": {}}, "networks": {"edge": {"name": "edge"}},
+    (folder / "compose.yaml").write_text(json.dumps({"services": services, "volumes": {"data": {}}, "networks": {"edge": {"name": "edge"}, "back": {"internal": True}},
                                                      "configs": {"text": {"content": "text"}}, "secrets": {"key": {"environment": "OUT"}}}))
 
 
@@ -145,6 +145,24 @@ def a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder):
     assert advised(leader, folder, stored, "--network=private") == ["it: x-muster: {directClients: false}", "it: x-muster: {mounts: {/closed: copies}}"], leader.output
 
 
+def an_internal_service_closes_no_port_by_surprise(leader, folder):
+    for form in "--network=private", "--network=bridge":
+        for port in "8000:80", "80", "31053:53/udp":
+            write(folder, {"ports": [port]})
+            published = leader.translate(folder, {}, form)
+            write(folder, {"ports": [port], "networks": ["back"]})
+            closed = leader.translate(folder, {}, form)
+            app = closed["/shop/it"]
+            assert not any("public" in entry for entry in app.get("expose", [])), app
+            assert [m.get("hostPort") for m in app["container"]["portMappings"]] == [0 if "bridge" in form else None], app
+            assert app["labels"].get("MUSTER_COMPOSE_HOST_PORTS") == ("," if "bridge" in form and "udp" in port else None), app
+            assert leader.translate(folder, published, verb="apply") is None and "add a network that is not internal" in leader.output, leader.output
+            assert leader.translate(folder, closed) and "would close" not in leader.output, leader.output
+            for fixed in {"ports": [port], "networks": ["back", "default"]}, {"networks": ["back"]}:
+                write(folder, fixed)
+                assert leader.translate(folder, published) and "would close" not in leader.output, leader.output
+
+
 def main():
     leader = Leader()
     with tempfile.TemporaryDirectory() as scratch:
@@ -156,6 +174,7 @@ def main():
         harmless_changes_pass(leader, folder)
         a_one_off_run_keeps_the_variable_of_its_service(leader, folder)
         a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder)
+        an_internal_service_closes_no_port_by_surprise(leader, folder)
 
 
 if __name__ == "__main__":
