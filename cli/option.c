@@ -51,7 +51,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
         {"network", 0, "FORM", CLI_TEXT,
          "For a Compose file: 'private' puts the project into the private network, and "
          "'bridge' onto Docker's default bridge. Default: a project keeps its network "
-         "mode, and a new one is private if all agents have that network."},
+         "mode, and a new one is private if any agent has that network."},
     [CLI_MOVED_PORT] =
         {"port", 0, "OLD=NEW", CLI_TEXT,
          "For a Compose file: publish port OLD as port NEW. Later deploys keep this "

@@ -17,6 +17,7 @@
 #include "cli/translate/holders.h"
 #include "cli/translate/names/project_name.h"
 #include "cli/translate/networks.h"
+#include "cli/translate/ports.h"
 #include "cli/translate/reading/project.h"
 #include "cli/translate/stores.h"
 #include "system/clock.h"
@@ -114,6 +115,9 @@ static enum stored_form read_stored_form(struct cmp_choice *c, const struct cmp_
             struct cli_reply job;
             mu_auto_free char *job_path = mu_xasprintf("/muster/jobs/%s", all->v[i].id);
             ask_about_form(c, job_path, &job);
+            if (c->status == CLI_DONE && job.status >= 500) {
+                c->status = cli_reply_explain(c->s, &job);
+            }
             const json_t *stored = json_object_get(job.json, "definition");
             form = form_of(all, stored, json_object_get(stored, "run"));
             cli_reply_release(&job);
@@ -304,64 +308,98 @@ void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster 
     out->secret_names = json_deep_copy(cmp_list_secrets(c));
 }
 
-/* Return why not all agents can run tasks of the network, or NULL. The caller frees it.
- * *out_is_absent: no agent will ever run them. */
-static char *find_network_obstacle(struct cmp_choice *c, bool *out_is_absent)
+struct network_state {
+    char *obstacle;       /* why not all agents can run tasks of the network, or NULL */
+    bool is_absent;       /* no agent will ever run them */
+    bool has_host;        /* at least one agent can */
+    bool is_all_filtered; /* each host filters the private ports of the bridge form */
+};
+
+/* The caller frees `obstacle`. Without a clear response, the command fails. */
+static struct network_state read_network(struct cmp_choice *c)
 {
     struct cli_reply r;
     ask_about_form(c, "/muster/network", &r);
+    if (c->status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404) {
+        c->status = cli_reply_explain(c->s, &r);
+    }
     size_t index;
-    const json_t *host;
+    const json_t *host, *hosts = json_object_get(r.json, "hosts");
     const char *text = NULL;
-    json_array_foreach (json_object_get(r.json, "hosts"), index, host) {
-        text = text != NULL ? text : json_string_value(json_object_get(host, "obstacle"));
-        text = text != NULL ? text
-                            : json_string_value(json_object_get(host, "engine_obstacle"));
+    bool is_ready = json_is_true(json_object_get(r.json, "is_ready"));
+    struct network_state n = {
+        .is_absent = r.status == 404 || json_is_false(json_object_get(r.json, "enabled")),
+        .has_host = is_ready,
+        .is_all_filtered = json_array_size(hosts) > 0};
+    json_array_foreach (hosts, index, host) {
+        const char *own = json_string_value(json_object_get(host, "obstacle"));
+        if (own == NULL) {
+            own = json_string_value(json_object_get(host, "engine_obstacle"));
+        }
+        text = text != NULL ? text : own;
+        n.has_host |= own == NULL;
+        n.is_all_filtered &= json_is_true(json_object_get(host, "filters_ports"));
     }
     if (text == NULL) {
         text = json_string_value(json_array_get(json_object_get(r.json, "problems"), 0));
     }
-    *out_is_absent = r.status == 404 || json_is_false(json_object_get(r.json, "enabled"));
-    char *why = json_is_true(json_object_get(r.json, "is_ready")) ? NULL
-                : r.status == 404 ? mu_xstrdup("these masters have no private network.")
-                : *out_is_absent  ? mu_xstrdup("the masters have --no-private_network.")
-                : !cli_reply_is_good(&r)
-                    ? mu_xasprintf("GET /muster/network returned status %ld.", r.status)
-                    : mu_xasprintf("not every agent has that network. %s",
-                                   text != NULL ? text : "See 'muster network'.");
+    if (n.is_absent) {
+        n.obstacle =
+            mu_xstrdup(r.status == 404 ? "these masters have no private network."
+                                       : "the masters have --no-private_network.");
+    } else if (!is_ready) {
+        n.obstacle =
+            mu_xasprintf("%s agent has that network. %s", n.has_host ? "not every" : "no",
+                         text != NULL ? text : "See 'muster network'.");
+    }
     cli_reply_release(&r);
-    return why;
+    return n;
 }
 
 static void check_move(struct cmp_choice *c, const char *group, enum stored_form stored)
 {
     struct cli_session *s = c->s;
-    bool is_absent = false;
-    mu_auto_free char *why = find_network_obstacle(c, &is_absent);
+    const struct network_state n = read_network(c);
+    mu_auto_free char *why = n.obstacle;
     if (why == NULL || c->status != CLI_DONE) {
         return;
     }
     /* An instance with a volume stops first, and might not come back. */
     bool is_risky = stored == STORED_BRIDGE && s->mode == CLI_MODE_DEPLOY &&
                     !cli_skips_guard(&s->args, GUARD_NETWORK);
-    if (!is_absent && !is_risky) {
+    if (!n.is_absent && !is_risky) {
         cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", group, why);
         return;
     }
     cli_error(s, "%s cannot move into the private network, because %s", group, why);
     cli_hint(
         s, "Nothing is changed.%s",
-        is_absent
+        n.is_absent
             ? ""
             : " If the other hosts can run all services, add --allow-partial-network.");
     c->status = CLI_FAILED;
+}
+
+/* The scheduler keeps the private form off the hosts that lack the network. */
+static bool choose_first_form(struct cmp_choice *c, const char *group)
+{
+    const struct network_state n = read_network(c);
+    if (!n.has_host && c->status == CLI_DONE) {
+        c->reason = n.obstacle;
+        c->would_open_ports = !n.is_all_filtered;
+        return false;
+    }
+    if (n.obstacle != NULL && c->status == CLI_DONE && c->s->mode != CLI_MODE_READ) {
+        cli_hint(c->s, "Warning: %s cannot use all hosts, because %s", group, n.obstacle);
+    }
+    free(n.obstacle);
+    return true;
 }
 
 bool cmp_choose_form(void *arg, const struct cmp_apps *all)
 {
     struct cmp_choice *c = arg;
     const char *wanted = cli_value(&c->s->args, CLI_NETWORK);
-    bool is_absent = false;
     if (wanted != NULL && (c->s->command->is_local || strcmp(wanted, "bridge") == 0)) {
         return strcmp(wanted, "private") == 0;
     }
@@ -377,13 +415,16 @@ bool cmp_choose_form(void *arg, const struct cmp_apps *all)
         check_move(c, all->group, stored);
         return true;
     }
-    c->reason = stored == STORED_BRIDGE ? mu_xstrdup("it was first applied without it.")
-                                        : find_network_obstacle(c, &is_absent);
-    return c->reason == NULL;
+    if (stored == STORED_BRIDGE) {
+        c->reason = mu_xstrdup("it was first applied without it.");
+        return false;
+    }
+    return choose_first_form(c, all->group);
 }
 
-void cmp_choice_explain(const struct cmp_choice *c, const json_t *group)
+int cmp_choice_review(const struct cmp_choice *c, const json_t *group)
 {
+    struct cli_session *s = c->s;
     MU_AUTO_BUF(ports, OPEN_PORTS_TEXT_MAX);
     size_t i, k;
     const json_t *app, *mapping;
@@ -393,24 +434,36 @@ void cmp_choice_explain(const struct cmp_choice *c, const json_t *group)
         has_bridge = has_bridge || cli_find(json_object_get(app, "networks"), "mode",
                                             "container/bridge") != NULL;
         json_array_foreach (json_object_get(container, "portMappings"), k, mapping) {
-            (void)mu_buf_printf(&ports, "%s%s:%d%s", ports.len > 0 ? ", " : "",
-                                strrchr(cli_text(app, "id"), '/') + 1,
-                                (int)cli_integer(mapping, "containerPort"),
-                                cli_is(mapping, "protocol", "udp") ? "/udp" : "");
+            if (cmp_is_private_host_port(app, mapping)) {
+                (void)mu_buf_printf(&ports, "%s%s:%d%s", ports.len > 0 ? ", " : "",
+                                    strrchr(cli_text(app, "id"), '/') + 1,
+                                    (int)cli_integer(mapping, "containerPort"),
+                                    cli_is(mapping, "protocol", "udp") ? "/udp" : "");
+            }
         }
     }
     if (c->reason == NULL || !has_bridge) {
-        return;
+        return CLI_DONE;
     }
-    cli_hint(c->s, "Warning: %s is outside the private network, because %s",
-             cli_text(group, "id"), c->reason);
-    if (ports.len > 0) {
-        cli_hint(c->s, "  Other machines can reach these at ports of their hosts: %s",
+    const char *id = cli_text(group, "id");
+    if (c->would_open_ports && ports.len > 0) {
+        bool refuses = s->mode == CLI_MODE_DEPLOY;
+        if (refuses) {
+            cli_error(s, "%s cannot use the private network, because %s", id, c->reason);
+        } else {
+            cli_hint(s, "Warning: %s cannot use the private network, because %s", id,
+                     c->reason);
+        }
+        cli_hint(s, "In bridge mode, other machines could reach %s at random host ports.",
                  mu_buf_str(&ports));
+        cli_hint(s, "Give a host the private network, or deploy with --network=bridge.");
+        return refuses ? CLI_FAILED : CLI_DONE;
     }
-    cli_hint(c->s, "  %s",
-             c->s->command->is_local
+    cli_hint(s, "Warning: %s is outside the private network, because %s", id, c->reason);
+    cli_hint(s, "  %s",
+             s->command->is_local
                  ? "For a project in the private network, add --network=private."
                  : "'muster apply --network=private' moves it, and restarts its "
                    "services.");
+    return CLI_DONE;
 }

@@ -15,6 +15,8 @@ struct cmp_choice {
     /* Why the project has the bridge form, as the end of a sentence. NULL if it has the
      * other one, or if the user has asked for it. The caller frees it. */
     char *reason;
+    /* Nobody has asked for that form, and a host would not filter its private ports. */
+    bool would_open_ports;
     json_t *secret_names; /* the cache of cmp_list_secrets(). The caller releases it */
 };
 
@@ -24,7 +26,8 @@ bool cmp_choose_form(void *arg, const struct cmp_apps *all);
 void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
 /* See `list_secrets` of struct cmp_request. */
 json_t *cmp_list_secrets(void *arg);
-/* Warn of the bridge form, and name the ports of `group` that it opens. */
-void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
+/* Warn of a bridge form that the user has not asked for. Refuse a deploy if that choice
+ * would open private ports of `group`. Returns an exit status. */
+int cmp_choice_review(const struct cmp_choice *c, const json_t *group);
 
 #endif

@@ -276,7 +276,7 @@ static int read_stack(struct cli_session *s,
     int status = result.stack.group != NULL ? choice.status : CLI_FAILED;
     if (status == CLI_DONE && again.restarting == NULL) {
         print_notes(s, &result);
-        cmp_choice_explain(&choice, result.stack.group);
+        status = cmp_choice_review(&choice, result.stack.group);
     }
     if (status == CLI_DONE) {
         *out = result.stack;

@@ -193,10 +193,11 @@ def a_project_keeps_its_form():
         def is_private(name):
             return c.get(f"/v2/apps/shop/{name}")["app"]["networks"][0].get("name") == "muster"
 
-        said = run("apply")
-        check("not every agent has" in said and "db:6379" in said and not is_private("db"), "the first apply says why it opens a port", said)
+        said = run("apply", 1)
+        check(all(words in said for words in ("--services", "db:6379", "--network=bridge")) and not c.get("/v2/apps")["apps"], "apply opens no port by itself", said)
+        run("apply --network=bridge")
         said = run("diff")
-        check("first applied without" in said and "db:6379" in said and "--network=private" in said, "the next one names the port and the flag", said)
+        check("first applied without" in said and "--network=private" in said and not is_private("db"), "the project keeps its form", said)
         check("cannot move" in run("apply --network=private", 1) and not is_private("db"), "a project does not move to where it cannot run")
         run("diff --network=private", 7)
         run("apply --network=private --force --allow-unknown-image")
@@ -430,7 +431,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
                 for form in [], ["--network=private"]:
                     converted = muster(project, "convert", *form, *arguments).stdout
                     (folder / "converted.yaml").write_text(with_new_sizes(converted) if form else converted)
-                    muster(project, "apply", url, "--detach", "--force", "--allow-unknown-image", *form, *arguments)
+                    muster(project, "apply", url, "--detach", "--force", "--allow-unknown-image", *(form or ["--network=bridge"]), *arguments)
                     muster(folder, "diff", url, "-f", "converted.yaml")
                     c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
             (folder / "first.yaml").write_text(Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx"))

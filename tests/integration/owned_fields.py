@@ -93,7 +93,7 @@ def a_field_is_like_an_own_member(c, r):
     r.write("compose.yaml", re.search(r"## Autoscale a service\n.*?```yaml\n(.*?)```", (DOCS / "how-to/scale.md").read_text(), re.S)[1]
             + "    deploy: {replicas: 0, update_config: {order: stop-first}}\n")
     r.run("diff -f compose.yaml", 7, "autoscale.max")
-    r.run("apply -f compose.yaml", 0)
+    r.run("apply -f compose.yaml --network=bridge", 0)
     r.run("diff -f compose.yaml", 0)
     check(stored(c, "files/web")["upgradeStrategy"]["minimumHealthCapacity"] == 0.5, "a release stops only a part of the instances")
 

@@ -138,13 +138,14 @@ def only_members_read_the_feed_of_services(m1, worker, ca):
 
 
 def the_token_of_a_pipeline_works_as_the_manual_says(root, m1, ca):
-    """No host has Docker, so the project has no instances."""
+    """No host has Docker or the private network, so the project has no instances, and needs bridge mode."""
     page, runner = Page("release-from-git.md"), root / "runner"
     runner.mkdir()
     token = page.run("token create", "exec 2>/dev/null", XDG_CONFIG_HOME=m1.env["XDG_CONFIG_HOME"]).strip()
     project = Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx").replace("replicas: 2", "replicas: 0")
     (runner / "compose.yaml").write_text(project)
-    page.run("--name shop", cwd=runner, XDG_CONFIG_HOME=str(runner), MUSTER_TOKEN=token, MUSTER_URL="https://localhost:8080", MUSTER_CA=str(ca))
+    page.run("--name shop", 'muster() { command muster "$@" --network=bridge; }', cwd=runner,
+             XDG_CONFIG_HOME=str(runner), MUSTER_TOKEN=token, MUSTER_URL="https://localhost:8080", MUSTER_CA=str(ca))
     wait(lambda: "token:" in m1.run("history", "shop"), "the history names the token", every=0.2)
     m1.run("token", "revoke", "ci")
 

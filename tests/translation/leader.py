@@ -41,7 +41,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         else:
             data = json.dumps(self.server.response(path, body)).encode()
         # Without this route, the CLI sends apps and jobs separately.
-        self.send_response(405 if path == "/muster/releases" else 200)
+        self.send_response(405 if path == "/muster/releases" else 500 if path == self.server.failing_path else 200)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
         self.wfile.write(data)
@@ -51,6 +51,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Leader(http.server.HTTPServer):
     hosts = ("one",)
+    network = {"is_ready": True}
+    failing_path = None
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -95,7 +97,7 @@ class Leader(http.server.HTTPServer):
         return {
             "/v2/groups/shop": {"apps": apps},
             "/muster/volumes": {"volumes": volumes},
-            "/muster/network": {"is_ready": True},
+            "/muster/network": self.network,
             "/muster/network/shared": {"id": "/networks/edge"},
             "/muster/secrets": {"key": "key"},
             "/muster/status": {"masters": [{"hostname": "one", "version": "0.6.0"}]},
