@@ -250,6 +250,11 @@ void svl_feed_announce(struct svl_feed *f, const struct svc_line *line)
     log_line(f);
 }
 
+bool svl_feed_is_applied_by(const struct svl_feed *f, const struct svl_peer *p)
+{
+    return p->behind_since_ms == 0 && !f->has_batch;
+}
+
 uint64_t svl_feed_change(const struct svl_feed *f)
 {
     return f->change;

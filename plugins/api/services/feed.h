@@ -81,6 +81,8 @@ void svl_feed_announce(struct svl_feed *f, const struct svc_line *line);
 void svl_feed_open(struct svl_feed *f);
 /* The number that a host confirms when it has applied all changes so far. */
 uint64_t svl_feed_change(const struct svl_feed *f);
+/* Whether the host has applied all changes, including those that are not sent yet. */
+bool svl_feed_is_applied_by(const struct svl_feed *f, const struct svl_peer *p);
 
 /* Take over the request's connection. */
 void svl_feed_accept(struct svl_feed *f, struct mu_http_exchange *x);

@@ -225,7 +225,8 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     mu_jw_kv_bool(w, "names", p != NULL && p->has_names);
     mu_jw_kv_bool(w, "gateway", p != NULL && p->is_gateway);
     mu_jw_kv_bool(w, "connected", p != NULL);
-    mu_jw_kv_bool(w, "up_to_date", p != NULL && p->behind_since_ms == 0);
+    mu_jw_kv_bool(w, "up_to_date",
+                  p != NULL && svl_feed_is_applied_by(r->leader->feed, p));
     if (p != NULL && p->is_gateway && !r->is_brief) {
         write_kept_ports(r, agent_id);
     }

@@ -415,6 +415,9 @@ static void the_report_has_links_and_hides_other_apps(void **state)
                         "{'hosts':[],'host_count':1,'gateway_count':1,'services':[{'id':"
                         "'/web','problems':[{'text':'Taken.','host':'host1'}]}]}");
     assert_has(world_report("view=all"), "must be brief");
+    /* A request may arrive before the turn of the loop that sends a change. */
+    world_put("{'id':'/new','portDefinitions':[{}]}");
+    assert_has(world_report("view=hosts"), "'up_to_date':false");
 }
 
 static void without_hosts_only_expose_is_a_problem(void **state)
