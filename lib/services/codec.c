@@ -9,6 +9,7 @@
 #include "kit/json_members.h"
 #include "services/reach.h"
 #include "services/traffic/basic_auth.h"
+#include "services/traffic/headers.h"
 #include "services/traffic/networks.h"
 
 static const char *const line_types[] = {
@@ -320,6 +321,8 @@ static void encode_door(struct mu_jw *w, const struct svc_door *d)
     put_number(w, "timeout", d->timeout_s);
     put_texts(w, allowed_key(d), &d->allowed);
     plug_kv_optional(w, "credentials", d->credentials);
+    put_number(w, "per_minute", d->requests_per_minute);
+    plug_kv_optional(w, "headers", d->headers);
     mu_jw_object_end(w);
 }
 
@@ -347,6 +350,26 @@ static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
     d->credentials = copy_text(o, "credentials", plug_is_auth_credentials, bad);
     copy_texts(o, allowed_key(d), plug_is_network, &d->allowed, bad);
     require(bad, "allowed", d->allowed.count <= PLUG_NETWORKS_MAX);
+    d->requests_per_minute = (uint32_t)as_number(
+        get_member(o, "per_minute"), "per_minute", PLUG_REQUESTS_PER_MINUTE_MAX, bad);
+    d->headers = copy_text(o, "headers", plug_are_headers, bad);
+}
+
+static void encode_maintenance(struct mu_jw *w, const struct svc_service *s)
+{
+    if (s->maintenance.retry_after_s != 0) {
+        json_auto_t *o = svc_maintenance_encode(&s->maintenance);
+        mu_auto_free char *text = json_dumps(o, JSON_COMPACT);
+        mu_jw_key(w, "maintenance");
+        mu_jw_raw(w, text, strlen(text));
+    }
+}
+
+static void decode_maintenance(const json_t *o, struct svc_service *s, const char **bad)
+{
+    const json_t *given = get_member(o, "maintenance");
+    require(bad, "maintenance",
+            given == NULL || svc_maintenance_decode(given, &s->maintenance) == NULL);
 }
 
 static void encode_udp_ports(struct mu_jw *w, const struct svc_service *s)
@@ -420,6 +443,7 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     put_flag(&w, "direct_peers", s->direct_peers);
     put_flag(&w, "direct_clients", s->direct_clients);
     put_flag(&w, "prefers_own_host", s->prefers_own_host);
+    encode_maintenance(&w, s);
     encode_udp_ports(&w, s);
     plug_kv_array(&w, "ports");
     for (size_t k = 0; k < capped(s->port_count); k++) {
@@ -461,6 +485,7 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     s->direct_peers = get_flag(o, "direct_peers", bad);
     s->direct_clients = get_flag(o, "direct_clients", bad);
     s->prefers_own_host = get_flag(o, "prefers_own_host", bad);
+    decode_maintenance(o, s, bad);
     decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);
@@ -747,6 +772,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_flag(&w, "roles", line->checks_roles);
     put_flag(&w, "passwords", line->checks_passwords);
     put_flag(&w, "filters_ports", line->filters_ports);
+    put_flag(&w, "defends", line->defends_sites);
     put_flag(&w, "own_tls", line->has_own_tls);
     put_flag(&w, "passes", line->passes);
     plug_kv_optional(&w, "port_id", line->port_id);
@@ -785,6 +811,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->checks_roles = get_flag(o, "roles", bad);
     line->checks_passwords = get_flag(o, "passwords", bad);
     line->filters_ports = get_flag(o, "filters_ports", bad);
+    line->defends_sites = get_flag(o, "defends", bad);
     line->has_own_tls = get_flag(o, "own_tls", bad);
     line->passes = get_flag(o, "passes", bad);
     line->port_id = get_text(o, "port_id", svc_is_id, bad);

@@ -131,6 +131,8 @@ struct svc_line {
     bool checks_roles;     /* SVC_LINE_HELLO: the host knows role_path */
     bool checks_passwords; /* SVC_LINE_HELLO: the host knows credentials */
     bool filters_ports;    /* SVC_LINE_HELLO: see apps/compose/host_ports.h */
+    /* SVC_LINE_HELLO: the host knows maintenance, requests_per_minute and headers. */
+    bool defends_sites;
     bool has_own_tls; /* SVC_LINE_HELLO: it has trusted proxies or certificate files */
     bool passes;
     const char *port_id;

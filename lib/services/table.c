@@ -14,6 +14,7 @@ struct svc_door svc_door_copy(const struct svc_door *d)
     c.path = mu_xstrdup(d->path);
     c.redirect_to = mu_xstrdup(d->redirect_to);
     c.credentials = mu_xstrdup(d->credentials);
+    c.headers = mu_xstrdup(d->headers);
     c.groups = c.allowed = (struct mu_strings){0};
     mu_strings_copy(&c.groups, &d->groups);
     mu_strings_copy(&c.allowed, &d->allowed);
@@ -26,6 +27,7 @@ void svc_door_release(struct svc_door *d)
     free(d->path);
     free(d->redirect_to);
     free(d->credentials);
+    free(d->headers);
     mu_strings_release(&d->groups);
     mu_strings_release(&d->allowed);
 }
@@ -66,6 +68,8 @@ static bool same_port(const struct svc_port *a, const struct svc_port *b)
                   plug_same_text(x->redirect_to, y->redirect_to) &&
                   mu_strings_equal(&x->allowed, &y->allowed) &&
                   plug_same_text(x->credentials, y->credentials) &&
+                  x->requests_per_minute == y->requests_per_minute &&
+                  plug_same_text(x->headers, y->headers) &&
                   mu_strings_equal(&x->groups, &y->groups);
     }
     return is_same;
@@ -88,7 +92,8 @@ static bool same_service(const struct svc_service *a, const struct svc_service *
         a->slow_ms == b->slow_ms && a->version == b->version &&
         a->has_release == b->has_release && a->direct_peers == b->direct_peers &&
         a->direct_clients == b->direct_clients &&
-        a->prefers_own_host == b->prefers_own_host;
+        a->prefers_own_host == b->prefers_own_host &&
+        svc_maintenance_equal(&a->maintenance, &b->maintenance);
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
         is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
                   a->udp_ports[k].port == b->udp_ports[k].port &&
@@ -115,6 +120,7 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->direct_peers = s->direct_peers;
     c->direct_clients = s->direct_clients;
     c->prefers_own_host = s->prefers_own_host;
+    c->maintenance = svc_maintenance_copy(&s->maintenance);
     mu_strings_copy(&c->aliases, &s->aliases);
     mu_strings_copy(&c->reachable_from, &s->reachable_from);
     c->is_of_project = s->is_of_project;
@@ -161,6 +167,7 @@ void svc_service_destroy(struct svc_service *s)
         free(s->udp_ports[k].id);
     }
     free(s->udp_ports);
+    svc_maintenance_release(&s->maintenance);
     mu_strings_release(&s->aliases);
     mu_strings_release(&s->reachable_from);
     mu_strings_release(&s->exempt_callers);

@@ -11,6 +11,7 @@
 #include <muster/task.h>
 
 #include "base/map.h"
+#include "services/codec_maintenance.h"
 
 #define SVC_DOMAIN "muster"
 #define SVC_VIP_PREFIX "vip:" /* of the ids of services from VIP labels */
@@ -45,10 +46,12 @@ struct svc_door {
     /* The rest comes from `expose`. */
     bool prefers_https; /* as wants_https, once the name has a certificate */
     bool strips_path;
-    char *redirect_to;         /* the host name to which all requests are sent on */
-    uint32_t timeout_s;        /* 0: the usual one */
-    struct mu_strings allowed; /* networks of clients; none: all */
-    char *credentials;         /* see traffic/basic_auth.h; NULL: no password */
+    char *redirect_to;            /* the host name to which all requests are sent on */
+    uint32_t timeout_s;           /* 0: the usual one */
+    struct mu_strings allowed;    /* networks of clients; none: all */
+    char *credentials;            /* see traffic/basic_auth.h; NULL: no password */
+    uint32_t requests_per_minute; /* of one client; 0: no limit */
+    char *headers;                /* of responses: see traffic/headers.h; NULL: none */
 };
 static inline bool svc_door_is_guarded(const struct svc_door *d)
 {
@@ -109,6 +112,7 @@ struct svc_service {
      * ports, and that of the public ports. */
     bool direct_peers, direct_clients;
     bool prefers_own_host; /* a gateway gives direct clients to its own instances */
+    struct svc_maintenance maintenance; /* of its project */
 };
 bool svc_has_role_check(const struct svc_service *s);
 /* Whether the same callers reach both. */

@@ -54,6 +54,7 @@ class Web(http.server.BaseHTTPRequestHandler):
         if self.path == "/slow":
             self.server.may_answer.wait(60)
         body = json.dumps({"port": self.server.server_port, "target": self.requestline.split()[1], **{k.lower(): ",".join(self.headers.get_all(k)) for k in self.headers}}).encode()
+        body = body.ljust(300000 if self.path == "/large" else 0)
         cookies = "; ".join(self.headers.get_all("Cookie")).split("; ") if self.path == "/mirror" else []
         self.wfile.write(b"HTTP/1.1 200 OK\r\n%sContent-Length: %d\r\n\r\n%s" % ("".join(f"Set-Cookie: {c}\r\n" for c in cookies).encode(), len(body), body))
 

@@ -21,6 +21,8 @@ from proxy import HAPROXY, INNER, PLAIN, TLS, Proxy, Server, ask, instance, make
 OFFICE, STRANGER, BALANCER = "127.0.0.9", "127.0.0.16", "127.0.1.1"
 NETWORKS = ["127.0.0.8/29", "192.0.2.128/25", "2001:db8:8000::/33"]
 WEB_PORT, TCP_PORT = ("127.0.0.1", 7001), ("127.0.0.1", 7002)
+ODD_TEXT = r"""default-src 'self'; "a" %[src] %ci 100% %41 $HOME ${HOME} # \n \\ a:b, <<"""
+PAGE = f"<!doctype html>\r\n<p>Zurück um 9\t{ODD_TEXT}\n".encode().ljust(8192, b"x").decode()
 
 
 def gateway(*lines, flags=(), **more):
@@ -45,7 +47,7 @@ def visit(source, host, path="/", *headers, at=PLAIN, first="", method="GET"):
     except ConnectionError:
         return None
     r.seen = json.loads(r.body) if r.status == 200 else {}
-    check(r.status < 400 or (r.status == 400 or r.getheader("Content-Type") == "text/plain") and b"127." not in r.body, "the page is plain", r.status, r.body)
+    check(r.status < 400 or r.body == PAGE.encode() or (r.status == 400 or r.getheader("Content-Type") == "text/plain") and b"127." not in r.body, "the page is plain", r.status, r.body)
     return r
 
 
@@ -212,6 +214,83 @@ def a_small_limit_for_headers_names_its_flag():
         wait(lambda: p.metric("gateway/large_headers/answers_total") == len(ways), "the refusals are counted", every=0.5)
 
 
+def maintenance_closes_the_domains(p, web):
+    def shop(**maintenance):
+        salt = "0123456789abcdef"
+        doors = (route("shop.test"), route("*.shop.test"), route("www.shop.test", redirect_to="shop.test"), route("shop.test", "/staff", allowed=many),
+                 route("locked.test", credentials=f"team/{salt}/{hashlib.sha256(('x' + salt).encode()).hexdigest()}"))
+        return {**service("/shop", *doors), "release": True, "maintenance": maintenance or None}, instance("/shop", web)
+    many = [*(f"2001:db8::{k:x}:0/125" for k in range(31)), OFFICE]
+    p.apply(*shop(retryAfterSeconds=120, allowFrom=many))
+    web.paths.clear()
+    for host, path in ("shop.test", "/"), ("a.shop.test", "/x//y"), ("locked.test", "/"), ("shop.test", "/.well-known/acme-challenge/a/b"):
+        r = visit(STRANGER, host, path, f"X-Forwarded-For: {OFFICE}")
+        check((r.status, r.getheader("Retry-After"), r.getheader("Cache-Control")) == (503, "120", "no-store") and b"maintenance" in r.body, "the domain is closed", host, path, r.status)
+    check(not web.paths, "no request reaches the app", web.paths)
+    rows = [(200, OFFICE, "shop.test", "/staff"), (401, OFFICE, "locked.test"), (403, STRANGER, "shop.test", "/staff"), (301, STRANGER, "www.shop.test"), (200, STRANGER, "limited.test"),
+            (200, BALANCER, "shop.test", "/", "X-Forwarded-For: 2001:db8::1:7"), (503, BALANCER, "shop.test", "/", "X-Forwarded-For: 2001:db8::1:8"),
+            (200, STRANGER, "shop.test", "/.well-known/acme-challenge/token")]
+    for status, *request in rows:
+        check(visit(*request).status == status, "listed clients, other rules, other services and the CA are not affected", request)
+    p.apply(*shop(page=PAGE))
+    p.stop()
+    r = visit(OFFICE, "shop.test")
+    check((r.status, r.getheader("Content-Type"), r.body.decode()) == (503, "text/html; charset=utf-8", PAGE), "the page stays text, also without an agent", r.status, r.body[:200])
+    with contextlib.closing(http.client.HTTPConnection(*PLAIN, timeout=60)) as c:
+        check([ask(None, "shop.test", method=method, connection=c).status for method in ("HEAD", "POST", "GET")] == [503] * 3, "each method gets a valid response")
+    p.start(*p.lines, *shop(retryAfterSeconds=1))
+    check(b"maintenance" in visit(STRANGER, "shop.test").body, "the next agent removes the page")
+    p.apply(*shop())
+    check(visit(STRANGER, "shop.test").status == 200, "the mode ends")
+
+
+def each_client_has_its_own_limit(p):
+    def statuses(count, client, path="/login", source=BALANCER):
+        return [visit(source, "limited.test", path, f"X-Forwarded-For: {client}").status for _ in range(count)]
+    check(statuses(4, "192.0.2.1") == [200, 200, 200, 429], "the fourth request is refused")
+    rows = [(429, "::ffff:192.0.2.1"), (429, "192.0.2.9, 192.0.2.1"), (429, "192.0.2.1", "//login/x"), (400, "192.0.2.1", "/LOGIN"), (200, "192.0.2.1", "/"), (200, "192.0.2.1", "/api"),
+            (200, "192.0.2.2"), (200, "::ffff:192.0.2.3"), (200, "192.0.2.1", "/login", STRANGER),
+            (200, "2001:db8::1"), (200, "2001:db8::2"), (200, "2001:db8::3:0:0:1"), (429, "2001:db8::4"), (200, "2001:db8:0:1::1"),
+            (200, "unknown"), (200, "x"), (200, "y"), (429, "z")]
+    for status, *request in rows:
+        check(statuses(1, *request) == [status], "the true client and the route decide", request)
+    check(visit(BALANCER, "limited.test", "/login", "X-Forwarded-For: 192.0.2.1").getheader("Retry-After") == "60", "the client learns when to return")
+    check(set(statuses(20, "192.0.2.1", "/")) == {200}, "a route without a limit has none")
+    wait(lambda: p.metric("gateway/over_limit/answers_total") == 7, "the refusals are counted", every=0.5)
+    check(p.said["requests"] and not any(counts[1] for counts in p.said["requests"].values()), "and no instance is blamed", p.said["requests"])
+
+
+def headers_stay_text(p, web):
+    def site(headers):
+        p.apply(service("/csp", route("csp.test", headers=headers), route("csp.test", "/a", per_minute=100), route("csp.test", "/a/b", headers="X-B:b\n"), route("plain.test")),
+                instance("/csp", web))
+
+    def seen(host, path):
+        return {name: value for name, value in visit(STRANGER, host, path).getheaders() if name.startswith(("x-", "content-security"))}
+    site(f"Content-Security-Policy:{ODD_TEXT}\nX-Frame-Options:DENY\n")
+    wanted = {"content-security-policy": ODD_TEXT, "x-frame-options": "DENY"}
+    for host, path, headers in ("csp.test", "/", wanted), ("csp.test", "/a", wanted), ("csp.test", "/a/b/c", {"x-b": "b"}), ("csp.test", "/a/bc", wanted), ("plain.test", "/", {}):
+        check(seen(host, path) == headers, "the nearest route with headers decides", host, path, seen(host, path))
+    own = b"HTTP/1.1 200 OK\r\nx-frame-options: a\r\nX-Frame-Options: b\r\nContent-Length: 2\r\n\r\n{}"
+    check(visit(STRANGER, "csp.test", "/say/0/" + own.hex()).headers.get_all("X-Frame-Options") == ["DENY"], "they replace those of the app")
+    largest = {f"x-{k:02}": "v" * 90 for k in range(32)}
+    site("".join(f"{name}:{value}\n" for name, value in largest.items()))
+    check(seen("csp.test", "/large") == largest, "the largest set fits into a full buffer")
+    site(None)
+    check(seen("csp.test", "/") == {}, "they go at once")
+
+
+def a_site_defends_itself():
+    web = Server()
+    limited = service("/limited", route("limited.test"), route("limited.test", "/login", per_minute=3), route("limited.test", "/api", per_minute=3))
+    with gateway(limited, instance("/limited", web), flags=[f"EDGE_TRUSTED={BALANCER}", "EDGE_SMALL=1"]) as p:
+        worker = p.worker(".")
+        maintenance_closes_the_domains(p, web)
+        each_client_has_its_own_limit(p)
+        headers_stay_text(p, web)
+        check(worker and p.worker(".") == worker, "nothing has needed a reload")
+
+
 def the_log_is_json_and_has_a_limit(p, log):
     def logged():  # HAProxy may drop a line
         visit(STRANGER, "a.test", "/", "Bad header")
@@ -273,4 +352,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY:
         print("skipped: this test needs HAProxy, and a network namespace of its own")
         sys.exit(77)
-    cluster.main(a_site_gets_what_expose_asks_for, a_small_limit_for_headers_names_its_flag, trusted_proxies_name_the_client_and_the_scheme, the_proxy_protocol_comes_in_and_goes_on)
+    cluster.main(a_site_gets_what_expose_asks_for, a_small_limit_for_headers_names_its_flag, a_site_defends_itself,
+                 trusted_proxies_name_the_client_and_the_scheme, the_proxy_protocol_comes_in_and_goes_on)

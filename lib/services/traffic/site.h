@@ -16,6 +16,7 @@
 /* There is a limit because each entry is compared with all others. */
 enum { PLUG_EXPOSED_MAX = 256 };
 enum { PLUG_REDIRECTS_MAX = 8 }; /* in one entry */
+enum { PLUG_REQUESTS_PER_MINUTE_MAX = 1000 * 1000 };
 
 /* Return the entry's JSON object, or NULL. */
 static inline const char *plug_site_json(const struct mu_app *app, size_t entry)

@@ -582,6 +582,7 @@ static void start_hap(struct trf_duties *d)
     }
     t->hello.checks_roles = true;
     t->hello.checks_passwords = true;
+    t->hello.defends_sites = true;
     if (t->hello.is_gateway) {
         bool is_everywhere = strspn(s->gateway_ip, "0.:") == strlen(s->gateway_ip);
         t->hello.gateway_ip = is_everywhere ? NULL : s->gateway_ip;

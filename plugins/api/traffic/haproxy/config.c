@@ -35,13 +35,24 @@ const char hap_script[] =
     "core.register_action('give_up', {'tcp-res'}, function(txn)\n"
     "    txn:done({status = 502, headers = {['content-type'] = {'text/plain'}},\n"
     "              body = 'The app has given no answer, twice.\\n'})\n"
+    "end)\n"
+    "core.register_action('show_page', {'http-req'}, function(txn)\n"
+    "    txn:done({status = 503, body = txn:get_var('txn.html'), headers = {\n"
+    "        ['content-type'] = {'text/html; charset=utf-8'},\n"
+    "        ['retry-after'] = {txn:get_var('txn.maintenance'):match('[^:]*$')},\n"
+    "        ['cache-control'] = {'no-store'}}})\n"
+    "end)\n"
+    "core.register_action('set_headers', {'http-res'}, function(txn)\n"
+    "    local lines = txn:get_var('txn.headers')\n"
+    "    for name, value in lines:gmatch('([^:]+):([^\\n]+)\\n') do\n"
+    "        txn.http:res_set_header(name, value)\n"
+    "    end\n"
     "end)\n";
 
 #define IS_GAP "{ var(txn.to),field(1,:),nbsrv eq 0 }"
 #define IS_UNKNOWN "!{ var(txn.to) -m found }"
 #define IS_UPLOAD "{ var(txn.upload) -m found }"
 #define HOST HAP_HOST
-#define CHALLENGES "/.well-known/acme-challenge/"
 #define SITE(kind) HOST ",regsub(^," kind "),map_str(" HAP_SITES_MAP ")"
 
 /* Servers do not agree on how to read a path. They do agree on a plain target: none of
@@ -148,7 +159,7 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
     if (f->is_gateway) {
         const char *trusted = f->edge.trusted != NULL ? f->edge.trusted : "";
         (void)mu_buf_printf(out,
-                            "    tune.bufsize %" PRIu32 "\n    tune.maxrewrite 2048\n"
+                            "    tune.bufsize %" PRIu32 "\n    tune.maxrewrite 4096\n"
                             /* In HTTP/2, each cookie is a header. */
                             "    tune.http.maxhdr 256\n# Trusted proxies: %016" PRIx64
                             "\n",
@@ -159,6 +170,7 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
     if (f->is_gateway) {
         hap_write_pages(out);
         hap_write_answer_tables(out);
+        hap_write_clients_table(out);
     }
 }
 
@@ -245,10 +257,8 @@ static void write_strict_rules(struct mu_buf *out)
 /* These rules overrule all routes, so no app can take their requests. */
 static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
-    /* RFC 8555, section 8.3. A CDN may bring the CA's request over HTTPS. */
-    static const char is_challenge[] =
-        "{ path_beg " CHALLENGES " } { path_reg '^" CHALLENGES "[A-Za-z0-9_-]+$' }"
-        " { " SITE("acme:") " -m found }";
+    /* A CDN may bring the CA's request over HTTPS. */
+    static const char is_challenge[] = HAP_IS_CHALLENGE " { " SITE("acme:") " -m found }";
     hap_write_count(out, "http-request", HAP_CHALLENGE, is_challenge);
     (void)mu_buf_printf(out,
                         "    http-request return status 200 content-type text/plain"

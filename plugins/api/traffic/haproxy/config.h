@@ -9,7 +9,7 @@
  *     listen:IP:PORT a port that it has bound
  *     pool:KEY       the backend of a pool, a colon, and its kind
  *     BACKEND        its service's slow_ms, if that is set; it follows the pool
- *     BACKEND.KEY    see pins.h; these follow the pool too
+ *     BACKEND.KEY    see pins.h and site_value.h; these follow the pool too
  *     spare:BACKEND  the kind of a backend that no pool has had yet */
 #ifndef HAP_CONFIG_H
 #define HAP_CONFIG_H

@@ -70,6 +70,7 @@ void hap_drop_pins(struct mu_map *pins)
 static void free_pool(struct hap_pool *p)
 {
     hap_drop_pins(&p->live_pins);
+    mu_pairs_release(&p->site_entries);
     mu_list_remove(&p->with_role);
     mu_list_remove(&p->watched);
     mu_map_release(&p->servers);
@@ -423,11 +424,29 @@ static void remove_claim(struct hap_model *m, struct hap_claim *c)
 static void serve_pool(struct hap_model *m, struct hap_pool *p, struct hap_service *s)
 {
     p->service = s;
+    mu_pairs_release(&p->site_entries);
     enlist(&m->changed_pools, &p->changed);
+}
+
+/* The routes of a port share its pool, so the first one adds the entries of all. */
+static void serve_door(struct hap_model *m,
+                       struct hap_pool *p,
+                       struct hap_service *s,
+                       const struct svc_service *given,
+                       const struct svc_port *port,
+                       const struct svc_door *d)
+{
+    if (p->service != s) {
+        serve_pool(m, p, s);
+    }
+    if (d->kind == SVC_ROUTE && p->site_entries.count == 0) {
+        hap_site_entries(given, port, &p->site_entries);
+    }
 }
 
 static void claim_doors(struct hap_model *m,
                         struct hap_service *s,
+                        const struct svc_service *given,
                         const struct svc_port *port,
                         const char *address)
 {
@@ -448,7 +467,7 @@ static void claim_doors(struct hap_model *m,
                 port->id != NULL ? port->id : "");
             continue;
         }
-        serve_pool(m, p, s);
+        serve_door(m, p, s, given, port, d);
         bool is_http = m->is_gateway ? port->is_http : svc_is_http_inside(port);
         p->kind = !is_http          ? (port->sends_proxy ? HAP_PROXIED : HAP_TCP)
                   : port->is_http2  ? HAP_HTTP2
@@ -460,7 +479,7 @@ static void claim_doors(struct hap_model *m,
                                 .service = s,
                                 .wants_https = d->kind == SVC_ROUTE && d->wants_https,
                                 .prefers_https = d->kind == SVC_ROUTE && d->prefers_https,
-                                .site = hap_site_value(port, d),
+                                .site = hap_site_value(given, port, d),
                                 .has_groups = d->groups.count > 0,
                                 .is_loopback = d->kind == SVC_LOOPBACK};
         c->door->public_port = d->kind == SVC_PUBLIC || c->is_loopback ? d->port : 0;
@@ -497,7 +516,7 @@ void hap_model_set_service(struct hap_model *m,
     own->has_release = s != NULL && s->has_release;
     free(mu_steal(&own->fault));
     for (size_t i = 0; i < port_count; i++) {
-        claim_doors(m, own, &s->ports[i], address);
+        claim_doors(m, own, s, &s->ports[i], address);
     }
     /* Last, so that a door which stays is never without a claim. */
     for (size_t i = 0; i < earlier_count; i++) {

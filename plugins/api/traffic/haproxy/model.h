@@ -71,8 +71,9 @@ struct hap_pool {
     struct mu_list changed;
     struct hap_totals counted; /* the worker's counters at the last look */
     struct hap_pool_tally tally;
-    uint32_t live_slow_ms;   /* in the worker's map; 0: no entry */
-    struct mu_map live_pins; /* likewise, as hap_pins_list() gives them */
+    uint32_t live_slow_ms;        /* in the worker's map; 0: no entry */
+    struct mu_map live_pins;      /* likewise, as hap_pins_list() gives them */
+    struct mu_pairs site_entries; /* see site_value.h */
     uint32_t last_server_number;
     /* Both are NULL without a role check. The path is a part of the key, so no backend
      * ever changes its check. */

@@ -13,6 +13,7 @@
 
 static const struct {
     const char *name, *status, *text;
+    const char *headers; /* arguments of "http-request return", or NULL */
 } own_answers[HAP_REASONS] = {
     [HAP_BAD_REQUEST] =
         {"bad_request", "400",
@@ -35,8 +36,14 @@ static const struct {
                            "The headers or cookies are too large." SEE_FLAG},
     [HAP_REDIRECT] = {.name = "redirect"},
     [HAP_CHALLENGE] = {.name = "challenge"},
-    [HAP_UNAUTHORIZED] = {"unauthorized", "401",
-                          "This site needs a user name and a password."},
+    [HAP_UNAUTHORIZED] =
+        {"unauthorized", "401", "This site needs a user name and a password.",
+         " hdr www-authenticate 'Basic realm=\"Restricted\", charset=\"UTF-8\"'"},
+    [HAP_MAINTENANCE] = {"maintenance", "503", "This site is down for maintenance.",
+                         " hdr retry-after %[var(txn.maintenance),field(3,:)] hdr "
+                         "cache-control no-store"},
+    [HAP_OVER_LIMIT] = {"over_limit", "429", "Your address has sent too many requests.",
+                        " hdr retry-after 60 hdr cache-control no-store"},
 };
 
 /* For a request whose head it cannot read, HAProxy has only its built-in page. */
@@ -84,14 +91,13 @@ void hap_write_failure_counts(struct mu_buf *out)
 
 void hap_write_refusal(struct mu_buf *out, enum hap_reason reason, const char *when)
 {
-    static const char prompt[] =
-        " hdr www-authenticate 'Basic realm=\"Restricted\", charset=\"UTF-8\"'";
+    const char *headers = own_answers[reason].headers;
     hap_write_count(out, "http-request", reason, when);
     (void)mu_buf_printf(out,
                         "    http-request return status %s content-type text/plain "
                         "string \"%s\\n\"%s if %s\n",
                         own_answers[reason].status, own_answers[reason].text,
-                        reason == HAP_UNAUTHORIZED ? prompt : "", when);
+                        headers != NULL ? headers : "", when);
 }
 
 static void

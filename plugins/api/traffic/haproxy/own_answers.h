@@ -24,6 +24,8 @@ enum hap_reason {
     HAP_REDIRECT,
     HAP_CHALLENGE,
     HAP_UNAUTHORIZED,
+    HAP_MAINTENANCE,
+    HAP_OVER_LIMIT,
     HAP_REASONS
 };
 

@@ -142,6 +142,10 @@ void hap_pins_list(const struct hap_model *m,
                    const struct hap_pool *p,
                    struct mu_map *out_pins)
 {
+    for (size_t i = 0; i < p->site_entries.count; i++) {
+        (void)mu_map_add(out_pins, p->site_entries.v[i].key,
+                         plug_strdup(p->site_entries.v[i].value));
+    }
     /* A sticky port has a cookie of its own, and a role check alone chooses a server. */
     if (!m->is_gateway || p->service == NULL || p->service->version == 0 ||
         p->role_path != NULL || (p->kind != HAP_HTTP && p->kind != HAP_HTTP2)) {

@@ -30,8 +30,8 @@ extern const char hap_pins_request_rules[], hap_pins_answer_rules[];
 extern const char hap_pins_backend_rules[];
 
 /* Fill the empty map with the entries that the pool's backend needs, in the order in
- * which to write them. The keys lack the backend and its dot. Free the result with
- * hap_drop_pins(). */
+ * which to write them: those of site_value.h, and the ones above. The keys lack the
+ * backend and its dot. Free the result with hap_drop_pins(). */
 void hap_pins_list(const struct hap_model *m,
                    const struct hap_pool *p,
                    struct mu_map *out_pins);

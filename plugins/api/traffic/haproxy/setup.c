@@ -22,7 +22,7 @@
 #define CONFIG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define CONNECTIONS_MAX 20000u
 /* For the first line, our headers and HAProxy's index. */
-#define BUFFER_SPARE_BYTES 8192u
+#define BUFFER_SPARE_BYTES 10240u
 #define THREADS_MAX 8
 #define RESTART_MS 15000u
 

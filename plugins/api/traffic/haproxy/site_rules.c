@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "kit/alloc.h"
+#include "model.h"
 #include "own_answers.h"
 #include "pins.h"
 #include "site_value.h"
@@ -18,10 +19,16 @@
 #define STRIPS "{ var(txn.site),field(4,:) -m beg / }"
 /* The client's address gets the form of the door's networks, and must begin with one of
  * them. An address that cannot be read matches none. */
-#define IS_LISTED                                                                        \
+#define IS_LISTED_IN(list)                                                               \
     "{ 'var(txn.client),ipmask(32,128),hex,regsub(^,y),"                                 \
-    "regsub(\"^y(0{20}FFFF)?(.{8})$\",x\\2),concat(:,txn.site),"                         \
+    "regsub(\"^y(0{20}FFFF)?(.{8})$\",x\\2),concat(:," list "),"                         \
     "regsub(\"^([^:]+)[^:]*:site:[^:]*_\\1_\",listed)' -m beg listed }"
+#define IS_LISTED IS_LISTED_IN("txn.site")
+#define IS_LISTED_FOR_MAINTENANCE IS_LISTED_IN("txn.maintenance")
+#define IS_CLOSED "{ var(txn.maintenance) -m found }"
+#define HAS_MORE "{ var(txn.more) -m found }"
+#define IS_LIMITED "{ var(txn.limit) -m int gt 0 }"
+#define CLIENTS_TABLE "clients"
 
 /* HAProxy would cut a longer line, and a pipe would mix it with others. Each byte may
  * become six, so the limits of the texts add up to less than a sixth of that length. */
@@ -169,9 +176,82 @@ static void write_password_check(struct mu_buf *out)
     hap_write_refusal(out, HAP_UNAUTHORIZED, is_locked);
 }
 
+/* Take the part "more" from txn.to, and set txn.backend. */
+static void write_more_unpacking(struct mu_buf *out)
+{
+    (void)mu_buf_puts(
+        out,
+        "    http-request set-var(txn.more) var(txn.to) if { var(txn.to) -m beg " HAP_MORE
+        " }\n"
+        "    http-request set-var(txn.to) var(txn.more),field(5,:,0)\n"
+        "    http-request set-var(txn.backend) var(txn.to),regsub(^" HAP_AUTH
+        "[^:]*:,),field(1,:) if " HAS_MORE "\n");
+}
+
+/* The frontend responds, so no backend counts an error. An app that orders its own
+ * certificates still gets the CA's requests. */
+static void write_maintenance(struct mu_buf *out)
+{
+    static const char has_page[] = "{ var(txn.html) -m found }";
+    (void)mu_buf_puts(out,
+                      "    http-request set-var(txn.maintenance)"
+                      " var(txn.backend),concat(.maintenance),map_str(" HAP_MAP ")\n"
+                      "    http-request unset-var(txn.maintenance)"
+                      " if " IS_CLOSED " " IS_LISTED_FOR_MAINTENANCE " || " IS_CLOSED
+                      " METH_GET " HAP_IS_CHALLENGE "\n"
+                      /* "http-request return" would escape the page's line breaks. */
+                      ".if feature(LUA)\n"
+                      "    http-request set-var(txn.html)"
+                      " var(txn.backend),concat(.page),map_str(" HAP_MAP
+                      "),b64dec if " IS_CLOSED "\n");
+    hap_write_count(out, "http-request", HAP_MAINTENANCE, has_page);
+    (void)mu_buf_printf(out, "    http-request lua.show_page if %s\n.endif\n", has_page);
+    hap_write_refusal(out, HAP_MAINTENANCE, IS_CLOSED);
+}
+
+/* A client is an IPv4 address or an IPv6 /64, because one host can use that whole
+ * network. All clients whose address cannot be read count as one. A refused request does
+ * not count, so a client that obeys Retry-After gets through. */
+static void write_request_limit(struct mu_buf *out)
+{
+    (void)mu_buf_puts(
+        out, "    http-request set-var(txn.limit) var(txn.more),field(3,:)\n"
+             "    http-request set-var-fmt(txn.key) '%[var(txn.more),field(2,:)]:"
+             "%[var(txn.client),ipmask(32,128),hex,regsub(\"^0{20}FFFF\",),bytes(0,16)]' "
+             "if " IS_LIMITED "\n"
+             "    http-request track-sc2 var(txn.key) table " CLIENTS_TABLE
+             " if " IS_LIMITED "\n");
+    hap_write_refusal(out, HAP_OVER_LIMIT,
+                      IS_LIMITED " { sc2_gpc0_rate,sub(txn.limit) ge 0 }");
+    (void)mu_buf_puts(out, "    http-request sc-inc-gpc0(2) if " IS_LIMITED "\n");
+}
+
+void hap_write_clients_table(struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, "backend " CLIENTS_TABLE " from tcp\n"
+                           "    stick-table type string len 34 size 100k expire 1m store "
+                           "gpc0,gpc0_rate(1m)\n");
+}
+
+/* The script sets the headers, because no rule takes a header's name from a variable. */
+static void write_header_lookup(struct mu_buf *out)
+{
+    (void)mu_buf_puts(
+        out, "    http-request set-var-fmt(txn.key) "
+             "%[var(txn.backend)].headers.%[var(txn.more),field(4,:)] if " HAS_MORE "\n"
+             "    http-request set-var(txn.headers) var(txn.key),map_str(" HAP_MAP
+             "),b64dec if " HAS_MORE "\n"
+             ".if !feature(LUA)\n"
+             "    http-request return status 500 content-type text/plain"
+             " string \"'responseHeaders' needs an HAProxy with Lua.\\n\" if { "
+             "var(txn.headers) -m found }\n"
+             ".endif\n");
+}
+
 void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu_buf *out)
 {
     write_unpacking("http-request", out);
+    write_more_unpacking(out);
     hap_write_refusal(out, HAP_NOT_ALLOWED, IS_GUARDED " !" IS_LISTED);
     (void)mu_buf_puts(out, "    http-request set-var(txn.scheme) fe_name,field(1,.)\n"
                            "    http-request set-var(txn.scheme) var(txn.outer)\n");
@@ -188,7 +268,10 @@ void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu
                       " || { var(txn.to) -m end :secure } " HAP_IS_HTTPS_READY "\n");
     write_redirect(out, "https://%[" HAP_HOST "]%[var(txn.port)]",
                    "{ var(txn.insecure) -m found } { var(txn.scheme) -m str http }");
+    write_maintenance(out);
+    write_request_limit(out); /* it also limits the guesses of a password */
     write_password_check(out);
+    write_header_lookup(out);
 }
 
 /* HAProxy itself refuses only a head that overflows its buffer, which has some kB to
@@ -211,6 +294,10 @@ void hap_write_departure(const struct hap_edge *e, struct mu_buf *out)
 {
     bool trusts = e->trusted != NULL;
     const char *when = trusts ? " if !" IS_TRUSTED : "";
+    (void)mu_buf_puts(
+        out, ".if feature(LUA)\n"
+             "    http-response lua.set_headers if { var(txn.headers) -m found }\n"
+             ".endif\n");
     write_origin(e, IS_PUBLIC, out);
     write_header_limit(e->header_bytes, out);
     (void)mu_buf_printf(out,

@@ -9,6 +9,10 @@
 
 #define HAP_TRUSTED "trusted.list"
 #define HAP_HOST "req.hdr(host),field(1,:/),rtrim(.),lower"
+/* RFC 8555, section 8.3. */
+#define HAP_CHALLENGES "/.well-known/acme-challenge/"
+#define HAP_IS_CHALLENGE                                                                 \
+    "{ path_beg " HAP_CHALLENGES " } { path_reg '^" HAP_CHALLENGES "[A-Za-z0-9_-]+$' }"
 /* Visitors of this host name may be sent to HTTPS. */
 #define HAP_IS_HTTPS_READY "is_https_ready"
 /* For the value in txn.to: the port has a route that admits only some clients. */
@@ -24,6 +28,8 @@ void hap_write_web_site(const struct hap_edge *e,
                         struct mu_buf *out);
 /* Set txn.port to what follows the host name in a redirect to HTTPS. */
 void hap_write_https_port(const struct hap_edge *e, uint16_t port, struct mu_buf *out);
+/* A section of its own, which counts the requests of each client. */
+void hap_write_clients_table(struct mu_buf *out);
 /* The last rules of the HTTP backends. */
 void hap_write_departure(const struct hap_edge *e, struct mu_buf *out);
 
