@@ -189,7 +189,7 @@ app.backup.verify: schedule cmd timeLimitSeconds
 app.borrows: containerPath volume
 app.release: canary promote watchSeconds deadlineSeconds onFailure overData traffic
 app.release.traffic: action minRequests slowMs
-app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol roleCheck basicAuth
+app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol roleCheck basicAuth requestsPerMinute responseHeaders
 app.expose.basicAuth: user password passwordHash
 app.expose.roleCheck: path port
 app: directPeers directClients

@@ -14,7 +14,7 @@
 #include "services/traffic/public_ports.h"
 #include "services/traffic/site.h"
 
-enum { OPTIONS_BYTES_MAX = 16 * 1024 };
+enum { OPTIONS_BYTES_MAX = 24 * 1024 };
 
 /* Both are ids, or both are paths of routes. NULL and "/" contain everything. */
 static bool path_contains(const char *outer, const char *inner)
@@ -77,8 +77,10 @@ static void set_option(struct mu_app *app,
                        const char *value)
 {
     static const char *const members[] = {
-        "https",     "redirectFrom",  "stripPath", "timeoutSeconds",
-        "allowFrom", "proxyProtocol", "roleCheck", "basicAuth"};
+        "https",          "redirectFrom", "stripPath",
+        "timeoutSeconds", "allowFrom",    "proxyProtocol",
+        "roleCheck",      "basicAuth",    "requestsPerMinute",
+        "responseHeaders"};
     MU_AUTO_BUF(json, OPTIONS_BYTES_MAX); /* twice as much as an entry can have */
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const char *v =
@@ -323,8 +325,9 @@ static void keep_guarded_route(struct mu_app *next,
                                const struct mu_app *present,
                                const struct mu_exposed *p)
 {
-    static const char *const copied[] = {"https", "stripPath", "timeoutSeconds",
-                                         "allowFrom", "basicAuth"};
+    static const char *const copied[] = {
+        "https",     "stripPath",         "timeoutSeconds", "allowFrom",
+        "basicAuth", "requestsPerMinute", "responseHeaders"};
     const struct mu_exposed *wider = entry_for_route(next, p);
     if (wider == NULL || !(allowed_widens(option_of(present, p, "allowFrom"),
                                           option_of(next, wider, "allowFrom")) ||

@@ -5,8 +5,8 @@
 
 /* Inside these members, at any depth, all values are strings. */
 static const char *const text_members[] = {
-    "args",        "argv",   "constraints", "env",
-    "environment", "labels", "options",     "parameters",
+    "args",    "argv",       "constraints",     "env", "environment", "labels",
+    "options", "parameters", "responseHeaders",
 };
 
 struct scan {

@@ -14,13 +14,14 @@
 #include "kit/json_members.h"
 #include "kit/texts.h"
 #include "services/traffic/basic_auth.h"
+#include "services/traffic/headers.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
 #include "services/traffic/routes.h"
 #include "services/traffic/site.h"
 
-enum { SITE_JSON_MAX = 6144, SITE_SECONDS_MAX = 86400 };
+enum { SITE_JSON_MAX = 12288, SITE_SECONDS_MAX = 86400 };
 
 /* ---- reading ---- */
 
@@ -198,6 +199,63 @@ static void copy_role_check(const struct mrt_at *in,
     mu_jw_object_end(w);
 }
 
+static void copy_request_limit(const struct mrt_at *in,
+                               const json_t *o,
+                               const struct mu_exposed *e,
+                               struct mu_jw *w)
+{
+    int64_t count = 0;
+    if (!mrt_read_int(in, o, "requestsPerMinute", 1, PLUG_REQUESTS_PER_MINUTE_MAX,
+                      &count)) {
+        return;
+    }
+    if (e->host == NULL) {
+        mrt_refuse(in, "requestsPerMinute", "needs a 'host' in the same entry");
+    }
+    mu_jw_kv_int(w, "requestsPerMinute", count);
+}
+
+static const char *header_fault(const struct mu_pairs *headers, size_t index)
+{
+    for (size_t i = 0; i < index; i++) {
+        if (strcasecmp(headers->v[i].key, headers->v[index].key) == 0) {
+            return "is given twice";
+        }
+    }
+    return plug_header_fault(headers->v[index].key, headers->v[index].value);
+}
+
+static void copy_headers(const struct mrt_at *in,
+                         const json_t *o,
+                         const struct mu_exposed *e,
+                         struct mu_jw *w)
+{
+    struct mu_pairs headers = {0};
+    MU_AUTO_BUF(lines, PLUG_HEADERS_BYTES_MAX + 1);
+    (void)mrt_read_pairs(in, o, "responseHeaders", &headers);
+    for (size_t i = 0; i < headers.count && i < PLUG_HEADERS_MAX; i++) {
+        const char *fault = header_fault(&headers, i);
+        if (fault != NULL) {
+            mu_auto_free char *text =
+                mu_xasprintf("the header '%.128s' %s", headers.v[i].key, fault);
+            mrt_refuse(in, "responseHeaders", text);
+        }
+        (void)mu_buf_printf(&lines, "%s:%s\n", headers.v[i].key, headers.v[i].value);
+    }
+    if (headers.count > PLUG_HEADERS_MAX || !mu_buf_ok(&lines) ||
+        lines.len > PLUG_HEADERS_BYTES_MAX) {
+        mrt_refuse(in, "responseHeaders",
+                   "must be at most 32 headers, with at most 3072 bytes in all");
+    } else if (headers.count > 0 && e->host == NULL) {
+        mrt_refuse(in, "responseHeaders", "needs a 'host' in the same entry");
+    } else if (headers.count > 0) {
+        MU_AUTO_BUF(encoded, SITE_JSON_MAX);
+        base64_append(&encoded, lines.data, lines.len, BASE64_PADDED);
+        mu_jw_kv_string(w, "responseHeaders", mu_buf_str(&encoded));
+    }
+    mu_pairs_release(&headers);
+}
+
 /* These members of the app's last entry get the form of services/traffic/site.h. */
 static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *app)
 {
@@ -218,6 +276,8 @@ static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *a
     (void)copy_switch(in, o, "proxyProtocol", &w); /* see check_site() */
     copy_role_check(in, o, app, &w);
     mrt_basic_auth_copy(in, o, e, https, &w);
+    copy_request_limit(in, o, e, &w);
+    copy_headers(in, o, e, &w);
     mu_jw_object_end(&w);
     if (text.len > strlen("{}")) {
         char key[24];
@@ -493,21 +553,31 @@ void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool i
 
 /* ---- writing ---- */
 
-static void write_site(struct mu_jw *w, const char *json)
+static json_t *encode_headers(char *lines)
 {
+    json_t *headers = json_object();
+    for (char *name, *value; plug_header_next(&lines, &name, &value);) {
+        (void)json_object_set_new(headers, name, json_string(value));
+    }
+    return headers;
+}
+
+static void write_site(struct mu_jw *w, const struct mu_app *app, size_t entry)
+{
+    const char *json = plug_site_json(app, entry);
+    mu_auto_free char *headers = plug_site_headers(app, entry);
     json_auto_t *o = json != NULL ? json_loads(json, 0, NULL) : NULL;
     const char *key;
     json_t *value;
     /* No client sets this field. */
     (void)json_object_del(json_object_get(o, "basicAuth"), PLUG_AUTH_HTTPS_ONLY);
+    if (headers != NULL) {
+        (void)json_object_set_new(o, "responseHeaders", encode_headers(headers));
+    }
     json_object_foreach (o, key, value) {
-        char text[SITE_JSON_MAX];
-        size_t len =
-            json_dumpb(value, text, sizeof(text), JSON_COMPACT | JSON_ENCODE_ANY);
-        if (len <= sizeof(text)) {
-            mu_jw_key(w, key);
-            mu_jw_raw(w, text, len);
-        }
+        mu_auto_free char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+        mu_jw_key(w, key);
+        mu_jw_raw(w, text, strlen(text));
     }
 }
 
@@ -537,7 +607,7 @@ void mrt_expose_write(struct mu_jw *w, const struct mu_app *app)
         plug_kv_optional(w, "host", e->host);
         plug_kv_optional(w, "path", e->path);
         plug_kv_optional(w, "protocol", e->protocol);
-        write_site(w, plug_site_json(app, i));
+        write_site(w, app, i);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);

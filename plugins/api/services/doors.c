@@ -9,6 +9,7 @@
 #include "kit/files.h"
 #include "services/codec.h"
 #include "services/traffic/basic_auth.h"
+#include "services/traffic/headers.h"
 #include "services/traffic/labels.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
@@ -191,8 +192,12 @@ static void add_outer_doors(struct draft *d, struct svc_port *p, size_t entry)
                              (https == PLUG_HTTPS_AUTO && wish.credentials != NULL);
         wish.wants_https = plug_auth_http_of(d->app, entry) == PLUG_AUTH_NEVER_HTTP;
         wish.strips_path = plug_site_get(d->app, entry, "stripPath") != NULL;
+        const char *limit = plug_site_get(d->app, entry, "requestsPerMinute");
+        wish.requests_per_minute = limit != NULL ? (uint32_t)plug_scan_u64(&limit) : 0;
+        wish.headers = plug_site_headers(d->app, entry);
         add_door(d, p, &wish);
     }
+    free(wish.headers);
     free(wish.credentials);
     mu_strings_release(&wish.allowed);
 }

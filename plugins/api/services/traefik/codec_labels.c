@@ -218,6 +218,8 @@ static bool needs_gateway(const struct mu_app *app)
         needs = plug_site_get(app, k, "allowFrom") != NULL ||
                 plug_site_get(app, k, "basicAuth") != NULL ||
                 plug_site_get(app, k, "stripPath") != NULL ||
+                plug_site_get(app, k, "requestsPerMinute") != NULL ||
+                plug_site_get(app, k, "responseHeaders") != NULL ||
                 (protocol != NULL && strcmp(protocol, "http2") == 0);
     }
     return needs;

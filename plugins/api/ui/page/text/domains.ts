@@ -52,7 +52,7 @@ export function entryFor(app: Definition, { index, name }: Port, host: string): 
   return { host, port: name ?? index, protocol };
 }
 
-const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "basicAuth"];
+const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "basicAuth", "requestsPerMinute", "responseHeaders"];
 
 /* The entry's domain, and then the addresses that redirect to it. */
 const addressesOf = ({ host = "", path = "", redirectFrom = [] }: Entry): string[] => [host, ...redirectFrom].map((name) => hostOf(name + path));

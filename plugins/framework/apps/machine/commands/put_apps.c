@@ -25,6 +25,7 @@
 #include "machine/commands/proposal.h"
 #include "machine/commands/resident_check.h"
 #include "machine/commands/role_check.h"
+#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
@@ -32,6 +33,7 @@
 #include "machine/releases/probation.h"
 #include "machine/releases/runs.h"
 #include "machine/secrets/pins.h"
+#include "services/traffic/site.h"
 
 /* A deployer's new image under the same tag is a change too. */
 static bool keeps_exemption(const struct mu_app *old, const struct mu_app *app)
@@ -258,6 +260,16 @@ static bool is_left_unfinished(const struct sched_app *a)
             probation_needs_deployment(a));
 }
 
+static bool has_limit_or_headers(const struct mu_app *app)
+{
+    bool has = false;
+    for (size_t i = 0; app != NULL && !has && i < app->exposed_count; i++) {
+        has = plug_site_get(app, i, "requestsPerMinute") != NULL ||
+              plug_site_get(app, i, "responseHeaders") != NULL;
+    }
+    return has;
+}
+
 static int check_given(struct scheduler *s,
                        struct proposal *p,
                        const struct mu_app *old,
@@ -270,6 +282,10 @@ static int check_given(struct scheduler *s,
     rc = rc == 0 ? launch_network_check(s->cfg.network, old, given, &o->path, &o->err)
                  : rc;
     rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
+    if (rc == 0 && has_limit_or_headers(given) && !has_limit_or_headers(old)) {
+        rc = version_check(s, "0.7.0", "'requestsPerMinute' and 'responseHeaders'",
+                           "/expose", o);
+    }
     rc = rc == 0 ? check_quick_failover(s, old, given, o) : rc;
     rc = rc == 0 ? check_end_rules(s, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;

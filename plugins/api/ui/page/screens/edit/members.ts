@@ -97,7 +97,7 @@ export function cloned(definition: Definition): Definition {
     const ports = member(at, path);
     return Array.isArray(ports) ? withMember(at, path, (ports as Definition[]).map(free)) : at;
   };
-  const outer = ["public", "loopback", "host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "allowFrom", "basicAuth"];
+  const outer = ["public", "loopback", "host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "allowFrom", "basicAuth", "requestsPerMinute", "responseHeaders"];
   const unclaimed = change(withMember(copy, "aliases", undefined), "expose", (entry) => outer.reduce((rest, key) => withMember(rest, key, undefined), entry));
   const next = change(unclaimed, "container.portMappings", (port) => withMember(port, "servicePort", undefined));
   return definition.requirePorts === true ? next : change(next, "portDefinitions", (port) => withMember(port, "port", 0));
