@@ -106,6 +106,13 @@ def a_team_works_under_leaders_of_both_versions():
                 run(c.agents[1], cluster.MUSTER)
             c.elect(master)
             check([c.wait_running(app, 1)[0]["id"] for app in ("db", "shop/web")] == tasks, "no task has restarted")
+            if master is new:
+                for path, body in ("/muster/maintenance/shop", {}), ("/v2/apps/site", {"cmd": "true", "expose": [{"host": "a.test", "requestsPerMinute": 1}]}):
+                    status, _, said = c.ask("PUT", path, body, master=new)
+                    check(status in (409, 422) and "0.7.0" in str(said), "a feature that the older masters lack is refused", path, status, said)
+            else:
+                said = c.muster(binary, "apply", "-f", "-", code=1, stdin=json.dumps({"id": "/site", "cmd": "true", "expose": [{"host": "a.test", "requestsPerMinute": 1}]}))
+                check("requestsPerMinute" in said, "the older leader does not ignore a limit", said)
             c.accepted("POST", "/v2/apps", {**image.app(f"pushed{turn}"), "constraints": [["rack", "IS", "r1"]]})
             c.wait_running(f"pushed{turn}", 1)
             releases_and_rollbacks_work(c, binary, hook, turn)

@@ -145,6 +145,8 @@ POST /muster/releases/{id}/failure =404
 POST /muster/projects/{id...} =400
 PUT /muster/projects/{id...} /muster/projects/$g =400
 PATCH /muster/projects/{id...} =400
+PUT /muster/maintenance/{id...} /muster/maintenance/$g =400
+DELETE /muster/maintenance/{id...} /muster/maintenance/$g
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
 POST /v2/apps <app
 PUT,PATCH /v2/apps /v2/apps?force=true <apps

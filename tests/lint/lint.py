@@ -170,7 +170,7 @@ ARROWS = {
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/extension/fetcher": f"locked {PURE} common system",
-    "plugins/extension/projects": f"locked {PURE} common codec definitions jobs records jansson.h",
+    "plugins/extension/projects": f"locked {PURE} common codec definitions jobs records services jansson.h",
     "plugins/extension/usage": f"locked {PURE} system",
 
     "plugins/api/jobs": f"locked {PURE} common definitions cron jobs launch",

@@ -14,6 +14,7 @@
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/texts.h"
+#include "maintenance.h"
 #include "nodes.h"
 #include "private/exemptions.h"
 #include "services/reach.h"
@@ -592,6 +593,7 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
         }
         s->has_release = a->has_release || is_in_releasing_project(c, a);
         s->version = a->def != NULL ? a->version : s->version;
+        svl_maintenance_apply(c, s);
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
         spare_console(c, a, s);
@@ -682,5 +684,6 @@ void svl_apps_release(struct svl_catalog *c)
     mu_map_release(&c->claims);
     svl_counts_release(&c->releasing_projects);
     svl_counts_release(&c->bridged_projects);
+    svl_maintenance_release(&c->maintenance);
     mu_map_release(&c->unsettled);
 }

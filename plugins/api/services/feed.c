@@ -622,6 +622,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
     p->spares_ipv6 = line->spares_ipv6;
     p->has_own_tls = line->has_own_tls;
     p->filters_ports = line->filters_ports;
+    p->defends_sites = line->defends_sites;
     p->groups = plug_strdup(line->text);
     p->gateway_ip = plug_strdup(line->gateway_ip);
     p->http_port = line->http_port;

@@ -28,7 +28,7 @@ struct svl_peer_site {
 struct svl_peer {
     char *agent_id;
     char ip[64]; /* from which it has connected */
-    bool has_names, is_gateway, spares_ipv6, has_own_tls, filters_ports;
+    bool has_names, is_gateway, spares_ipv6, has_own_tls, filters_ports, defends_sites;
     char *groups, *gateway_ip; /* as in SVC_LINE_HELLO */
     uint16_t http_port, https_port;
     struct mu_map problems; /* id -> struct svl_host_problem */

@@ -8,6 +8,7 @@
 #include "kit/alloc.h"
 #include "kit/leadership.h"
 #include "kit/no_work.h"
+#include "maintenance.h"
 #include "nodes.h"
 #include "sites.h"
 #include "withdrawal.h"
@@ -569,7 +570,7 @@ static void fall_asleep(struct svl_leader *l)
     l->feed = NULL;
     l->withdrawal = NULL;
     l->is_watching = l->is_open = l->knows_hosts = l->must_restart = false;
-    l->has_read_sites = false;
+    l->has_read_sites = l->knows_maintenance = false;
     set_gauges(l);
 }
 
@@ -593,6 +594,15 @@ void svl_leader_sites_changed(void *arg)
     struct svl_leader *l = arg;
     if (l->feed != NULL) {
         l->has_read_sites = false;
+        step_soon(l);
+    }
+}
+
+void svl_leader_maintenance_changed(void *arg)
+{
+    struct svl_leader *l = arg;
+    if (l->feed != NULL) {
+        l->knows_maintenance = false;
         step_soon(l);
     }
 }
@@ -698,6 +708,7 @@ static void catch_up(struct svl_leader *l, bool is_asked)
         l->has_read_sites = true;
         svl_sites_read(&l->catalog, l->feed);
     }
+    l->knows_maintenance = l->knows_maintenance || svl_maintenance_read(&l->catalog);
     while (svl_catalog_settle(&l->catalog)) {
         if (!wants_all && !l->host->has_time(l->host)) {
             step_soon(l);
@@ -709,7 +720,7 @@ static void catch_up(struct svl_leader *l, bool is_asked)
         take_old_tasks(l, wants_all);
     }
     if (l->catalog.has_apps && l->catalog.has_tasks && !l->is_open &&
-        prl_network_is_known(&l->network) &&
+        l->knows_maintenance && prl_network_is_known(&l->network) &&
         await_strangers(l, wants_all ? SVL_ASKED_TASKS_MAX : TURN_TASKS)) {
         l->is_open = l->traefik.is_open = true;
         set_gauges(l);

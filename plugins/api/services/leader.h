@@ -56,7 +56,7 @@ struct svl_leader {
     bool is_open;            /* the table is complete, except for the awaited agents */
     bool knows_hosts;        /* this cluster has hosts that route traffic */
     bool must_restart;
-    bool has_read_sites;
+    bool has_read_sites, knows_maintenance;
     uint64_t needed_ms;
 };
 
@@ -65,6 +65,8 @@ int svl_leader_attach(struct svl_leader *l);
 void svl_leader_stop(struct svl_leader *l);
 /* The interface "https" has other names. Takes the struct svl_leader. */
 void svl_leader_sites_changed(void *arg);
+/* The same for the interface "maintenance". */
+void svl_leader_maintenance_changed(void *arg);
 /* Make the table, or keep it for a while longer. This master must lead. Returns false if
  * the table is not complete yet. */
 bool svl_leader_wake(struct svl_leader *l);

@@ -11,6 +11,7 @@ services_api_sources = files(
     'last_resort.c',
     'leader.c',
     'lost_gateway.c',
+    'maintenance.c',
     'nodes.c',
     'open_ports.c',
     'plugin.c',

@@ -11,6 +11,7 @@
 #include "interfaces/engine_network.h"
 #include "interfaces/gateway_keys.h"
 #include "interfaces/isolation.h"
+#include "interfaces/maintenance.h"
 #include "interfaces/role_check.h"
 #include "interfaces/supplies.h"
 #include "kit/alloc.h"
@@ -550,6 +551,18 @@ static void listen_to_sites(struct svl_leader *l, mu_cb cb)
     }
 }
 
+/* ---- maintenance mode ---- */
+
+static void listen_to_maintenance(struct svl_leader *l, mu_cb cb)
+{
+    void *instance;
+    const struct plug_maintenance_calls *calls =
+        l->host->find_interface(l->host, PLUG_MAINTENANCE_INTERFACE, &instance);
+    if (calls != NULL) {
+        calls->listen(instance, cb, l);
+    }
+}
+
 /* ---- the feed ---- */
 
 static void find_recovered(void *arg, const void *row)
@@ -668,6 +681,7 @@ static int services_start(void *instance, struct mu_error *err)
     rc = rc < 0 ? rc : prl_network_start(&s->leader.network, err);
     if (rc == 0) {
         listen_to_sites(&s->leader, svl_leader_sites_changed);
+        listen_to_maintenance(&s->leader, svl_leader_maintenance_changed);
     }
     return rc;
 }
@@ -678,6 +692,7 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
     s->is_stopping = true;
     s->leader.roles.changed = NULL;
     listen_to_sites(&s->leader, NULL);
+    listen_to_maintenance(&s->leader, NULL);
     plug_to_leader_stop(&s->to_leader);
     plug_pieces_stop(&s->answers);
     for (struct traefik_request *r = s->polls, *next; r != NULL; r = next) {

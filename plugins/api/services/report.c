@@ -36,7 +36,7 @@ struct gateway {
     char *name, *address; /* address: what a client types */
     char *groups;
     uint16_t http_port, https_port;
-    bool carries_udp;
+    bool carries_udp, defends_sites;
 };
 
 /* The instances of the service that is being written. */
@@ -149,7 +149,8 @@ static void note_gateway(struct report *r, const struct svl_peer *p)
     r->gateways[r->gateway_count++] = (struct gateway){
         plug_strdup(name),      plug_strdup(has_ip ? p->gateway_ip : name),
         plug_strdup(p->groups), p->http_port,
-        p->https_port,          carries_udp};
+        p->https_port,          carries_udp,
+        p->defends_sites};
 }
 
 /* Return whether the host has a problem of its own. */
@@ -228,6 +229,7 @@ static void write_host(struct report *r, const char *agent_id, const struct svl_
     mu_jw_kv_bool(w, "up_to_date",
                   p != NULL && svl_feed_is_applied_by(r->leader->feed, p));
     if (p != NULL && p->is_gateway && !r->is_brief) {
+        mu_jw_kv_bool(w, "defends_sites", p->defends_sites);
         write_kept_ports(r, agent_id);
     }
     plug_kv_array(w, "problems");
@@ -733,6 +735,35 @@ static bool tells_of_definitions(const struct report *r)
     return !r->wants_problems || r->host_count > 0;
 }
 
+/* Whether the service has a setting that a gateway of 0.6.0 ignores. */
+static bool is_defended(const struct svc_service *s)
+{
+    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            const struct svc_door *d = &s->ports[i].doors[k];
+            if (d->kind == SVC_ROUTE &&
+                (s->maintenance.retry_after_s != 0 || d->requests_per_minute != 0 ||
+                 d->headers != NULL)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Return the name of a gateway that ignores such a setting of the service, or NULL. */
+static const char *ignoring_gateway(const struct report *r, const char *id)
+{
+    for (size_t i = 0; i < r->gateway_count; i++) {
+        if (!r->gateways[i].defends_sites) {
+            return is_defended(mu_map_get(&r->leader->catalog.table.services, id))
+                       ? r->gateways[i].name
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
 static void write_problems(struct report *r,
                            const char *id,
                            const struct svl_app *a,
@@ -768,6 +799,13 @@ static void write_problems(struct report *r,
         write_problem(r, text, NULL);
         free(text);
         free(door);
+    }
+    const char *older = ignoring_gateway(r, id);
+    if (older != NULL) {
+        write_problem(r,
+                      "This gateway ignores maintenance mode, 'requestsPerMinute' and "
+                      "'responseHeaders'. Upgrade all gateways to version 0.7.0.",
+                      older);
     }
     mu_auto_free char *of_role = role_problem(r, id);
     if (of_role != NULL) {
@@ -940,7 +978,8 @@ static void select_service(struct report *r, const char *id, bool has_own_proble
         ((r->ids.count < BRIEF_PROBLEMS || r->reader != NULL) &&
          ((has_own_problem && tells_of_definitions(r)) ||
           mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
-          of_role != NULL || lacks_udp_gateway(r, id)))) {
+          of_role != NULL || lacks_udp_gateway(r, id) ||
+          ignoring_gateway(r, id) != NULL))) {
         mu_strings_add(&r->ids, id);
     }
 }

@@ -168,11 +168,12 @@ struct svl_catalog {
     char *scheduler_id, *scheduler_name;
     uint32_t master_port, marathon_port; /* of this process; 0: none */
     struct mu_map agents, frameworks, tasks, apps, vips;
-    struct mu_map claims;   /* text -> struct svl_claim of claims.c */
-    struct mu_map own_ips;  /* of masters and agents -> size_t: how many have it */
-    struct mu_map masters;  /* the ids of their nodes */
-    struct mu_map sites;    /* likewise */
-    struct mu_map ports_up; /* a service's id and a port's id -> size_t: instances */
+    struct mu_map claims;      /* text -> struct svl_claim of claims.c */
+    struct mu_map own_ips;     /* of masters and agents -> size_t: how many have it */
+    struct mu_map masters;     /* the ids of their nodes */
+    struct mu_map sites;       /* likewise */
+    struct mu_map maintenance; /* a project -> struct svc_maintenance */
+    struct mu_map ports_up;    /* a service's id and a port's id -> size_t: instances */
     struct mu_map
         releasing_projects; /* a group -> size_t: Compose services in a release */
     /* A group -> size_t: Compose services whose definition or tasks are on a bridge. */

@@ -9,6 +9,7 @@
 #include "apps/compose/wording.h"
 #include "apps/project_secrets.h"
 #include "codec_fields.h"
+#include "codec_maintenance.h"
 #include "codec_records.h"
 #include "codec_summaries.h"
 #include "definitions/changes/codec_differences.h"
@@ -287,19 +288,21 @@ static const char *state_of(const struct prj_book *b, const struct prj_tally *t)
                : "stopped";
 }
 
-json_t *prj_row_answer(const struct prj_project *j,
+json_t *prj_row_answer(const struct prj *p,
+                       const struct prj_project *j,
                        const struct prj_tally *t,
                        const struct plug_viewer *v)
 {
     struct answering a = {.j = j, .v = v};
     const struct prj_release *last = prj_book_numbered(&j->book, j->book.last_number);
-    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*, s:o*, s:o*, s:o*}", "id",
+    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*, s:o*, s:o*, s:o*, s:o*}", "id",
                      plug_string(j->id), "state", state_of(&j->book, t), "compose",
                      t->is_compose, "services", (int)t->services, "active",
                      (int)t->active, "jobs", (int)t->jobs, "release",
                      last != NULL ? release_value(&a, last, false) : NULL, "preview",
                      prj_preview_encode(j), "retired", optional_number(t->retired),
-                     "previewParent", j->book.is_preview_parent ? json_true() : NULL);
+                     "previewParent", j->book.is_preview_parent ? json_true() : NULL,
+                     "maintenance", prj_maintenance_summary(p, j->id));
 }
 
 static void name_edit(void *arg, const char *member, json_t *before, json_t *after)
@@ -560,7 +563,7 @@ json_t *prj_project_answer(const struct prj *p,
     for (size_t i = with_releases ? j->book.releases.count : 0; i-- > 0;) {
         json_array_append_new(releases, release_value(&a, &j->book.releases.v[i], true));
     }
-    json_t *o = prj_row_answer(j, &t, v);
+    json_t *o = prj_row_answer(p, j, &t, v);
     json_auto_t *rest =
         json_pack("{s:b, s:o*, s:o*, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "mayChange",
                   prj_may_change(v, j->id), "why", wait_of(p, &a), "problem",

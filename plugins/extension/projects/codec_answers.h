@@ -6,7 +6,8 @@
 #include "plan.h"
 
 /* One row of the list. */
-json_t *prj_row_answer(const struct prj_project *j,
+json_t *prj_row_answer(const struct prj *p,
+                       const struct prj_project *j,
                        const struct prj_tally *t,
                        const struct plug_viewer *v);
 json_t *prj_project_answer(const struct prj *p,

@@ -83,6 +83,7 @@ const struct plug_record_kind prj_record_kinds[] = {{"p", PLUG_FIELDS(BOOK)},
                                                     {"c", NULL},
                                                     {"r", PLUG_FIELDS(REL_HEAD)},
                                                     {"d", NULL},
+                                                    {"m", NULL},
                                                     {0}};
 const char *const prj_kind_names[] = {"change",  "apply",    "edit",
                                       "restart", "rollback", NULL};
@@ -466,6 +467,11 @@ bool prj_records_erase(struct prj *p, const char *key)
     return record_bytes(p, key) > 0 && put_stored(p, key, NULL, 0);
 }
 
+char *prj_maintenance_key(const char *project)
+{
+    return mu_xasprintf("m%s", project);
+}
+
 void prj_records_collect(void *prj, struct plug_batch *batch)
 {
     mu_omap_foreach (e, &((struct prj *)prj)->unsaved) {
@@ -636,6 +642,10 @@ void prj_records_write(struct prj *p,
     uint64_t hash = text != NULL ? mu_hash64(0, text, strlen(text)) : 0;
     if (hash == j->stored_hash) {
         return;
+    }
+    if (text == NULL) { /* a later project of this name must begin without the mode */
+        mu_auto_free char *mode = prj_maintenance_key(j->id);
+        (void)prj_records_erase(p, mode);
     }
     bool fits = put_stored(p, key, text, ALL_BYTES);
     if (!fits && !j->lacks_room) {

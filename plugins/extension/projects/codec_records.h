@@ -25,6 +25,8 @@ void prj_records_write(struct prj *p,
 /* For release records. False: the store has no space, or does not have the key. */
 bool prj_records_put(struct prj *p, const char *key, const char *text);
 bool prj_records_erase(struct prj *p, const char *key);
+/* See codec_maintenance.h. The caller frees the key. */
+char *prj_maintenance_key(const char *project);
 /* For struct plug_records_user. */
 void prj_records_collect(void *prj, struct plug_batch *batch);
 void prj_records_forget_saved(struct prj *p, uint64_t version);

@@ -6,6 +6,7 @@
 #include "apps/app_secrets.h"
 #include "apps/applying/guards.h"
 #include "codec_answers.h"
+#include "codec_maintenance.h"
 #include "codec_records.h"
 #include "containers/images/pins.h"
 #include "definitions/app_id.h"
@@ -132,7 +133,7 @@ on_list_projects(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         rc = is_behind && looks++ < PROJECTS_AT_ONCE ? prj_catch_up(p, j)
                                                      : prj_records_read(p, j);
         rc = rc == -E2BIG ? 0 : rc;
-        json_array_append_new(rows, prj_row_answer(j, e->value, &v));
+        json_array_append_new(rows, prj_row_answer(p, j, e->value, &v));
     }
     prj_census_release(&census);
     if (rc < 0) {
@@ -328,6 +329,20 @@ on_put_preview(void *arg, struct mu_http_exchange *x, const struct mu_http_reque
     }
 }
 
+static void
+on_maintenance(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct prj *p = arg;
+    struct plug_viewer v;
+    plug_viewer_init(&v, p->host, p->from.core, req);
+    struct prj_project *j = open_project(p, x, &v, req->params[0], true);
+    if (j != NULL && prj_project_exists(j)) {
+        prj_maintenance_change(p, j, x, &v);
+    } else if (j != NULL) {
+        refuse_missing(p, x, j->id);
+    }
+}
+
 /* ---- pulled images ---- */
 
 static bool read_pulled(const struct mu_http_request *req, struct mu_pairs *out)
@@ -519,6 +534,10 @@ int prj_routes_add(struct prj *p, struct mu_error *err)
          on_put_preview},
         {"PATCH", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
          on_pulled},
+        {"PUT", "/muster/maintenance/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_maintenance},
+        {"DELETE", "/muster/maintenance/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_maintenance},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = p};
     return plug_routes_add(&p->routes, &table, err);

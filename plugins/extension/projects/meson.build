@@ -1,4 +1,4 @@
-projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c', 'codec_fields.c',
+projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c', 'codec_fields.c', 'codec_maintenance.c',
     'codec_records.c', 'codec_requests.c', 'codec_summaries.c', 'codec_variable_uses.c', 'notes.c', 'operation.c', 'plan.c',
     'project.c', 'recorder.c', 'removal.c', 'rollback.c', 'selection.c', 'setting_owners.c', 'survey.c',
     'images/codec_table.c',
@@ -24,5 +24,5 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'releases/restoration.c',
     'releases/runner.c',
     'releases/subrequest.c',)
-projects_deps = [dep_common, dep_http_wire, dep_job_definitions, declare_dependency(link_with: [mu_records, plug_images, plug_protection], include_directories: '.')]
+projects_deps = [dep_common, dep_http_wire, dep_job_definitions, dep_services, declare_dependency(link_with: [mu_records, plug_images, plug_protection], include_directories: '.')]
 plugin_list += {'extension_projects': {'sources': projects_sources + files('plugin.c'), 'locked': true, 'deps': projects_deps}}

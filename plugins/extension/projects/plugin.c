@@ -4,6 +4,7 @@
 #include <muster/locked/plugin.h>
 
 #include "chores.h"
+#include "codec_maintenance.h"
 #include "codec_records.h"
 #include "codec_requests.h"
 #include "codec_variable_uses.h"
@@ -97,6 +98,7 @@ static void on_projects_loaded(void *arg, bool is_restored)
     p->watching_since_ms = p->host->wall_ms(p->host);
     prj_records_list(p);
     rel_runner_resume(p);
+    prj_maintenance_announce(p);
     prj_look_within(p, NULL, CENSUS_DELAY_MS);
 }
 
@@ -104,6 +106,7 @@ static void on_projects_saved(void *arg)
 {
     struct prj *p = arg;
     prj_records_forget_saved(p, p->records.saved_version);
+    prj_maintenance_announce(p);
     prj_look_within(p, NULL, 0);
 }
 
@@ -141,6 +144,7 @@ static void each_project_problem(void *instance, const struct mu_problem_reader 
 {
     rel_each_problem(instance, reader);
     prj_reaper_each_problem(instance, reader);
+    prj_maintenance_each_note(instance, reader);
 }
 
 /* ---- the life cycle ---- */
@@ -221,6 +225,7 @@ static const struct mu_interface projects_offers[] = {
     {MU_RELEASE_NAMES_INTERFACE, &release_name_calls},
     {JOB_LAST_GOOD_INTERFACE, &last_good_calls},
     {PLUG_PROJECTS_INTERFACE, &project_calls},
+    {PLUG_MAINTENANCE_INTERFACE, &prj_maintenance_calls},
     {MU_PROBLEMS_INTERFACE, &release_problem_calls},
     {0}};
 

@@ -75,6 +75,8 @@ struct prj {
     struct mu_timer *timer;
     uint64_t timer_ms;
     mu_cb on_timer;
+    mu_cb maintenance_changed; /* see interfaces/maintenance.h */
+    void *maintenance_arg;
     /* Of codec_records.c: */
     struct mu_omap unsaved;
     uint64_t version;

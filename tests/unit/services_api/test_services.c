@@ -392,8 +392,8 @@ static void the_report_has_links_and_hides_other_apps(void **state)
         world_report(""),
         "{'hosts':[{'agent':'a1','host':'host1','names':true,'gateway':true,'connected':"
         "true,"
-        "'up_to_date':true,'kept_ports':[],'problems':[]}],'host_count':1,'gateway_count'"
-        ":1,"
+        "'up_to_date':true,'defends_sites':false,'kept_ports':[],'problems':[]}],"
+        "'host_count':1,'gateway_count':1,"
         "'services':[{'id':'/web','problems':[{'text':'Taken.','host':'host1'}],"
         "'kind':'app','name':'web.muster',"
         "'addresses':[{'kind':'public','port':'http','protocol':'http','served':true,"

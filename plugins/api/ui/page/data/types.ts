@@ -1120,6 +1120,7 @@ export interface ServiceHost {
   gateway: boolean; // Whether the host is a gateway.
   connected: boolean; // Whether the host is connected to the leader.
   up_to_date: boolean; // Whether the host has the latest routing table.
+  defends_sites?: boolean; // For a gateway: whether its version has maintenance mode, request limits and response headers.
   kept_ports?: {
     port: number; // Port number.
     for?: string; // What uses the port.
@@ -1728,8 +1729,15 @@ export interface ProjectRow {
   previewParent?: boolean; // Nobody has deployed this group. It exists because it contains previews, or did so.
   active: number; // Number of services with a running instance.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
+  maintenance?: ProjectMaintenance; // Present while the project is in maintenance mode.
   jobs: number; // Number of jobs.
   release?: ProjectRelease; // The latest release.
+}
+
+export interface ProjectMaintenance {
+  since: string; // When the mode was turned on.
+  retryAfterSeconds: number; // Value of `Retry-After`.
+  allowFrom: string[]; // Addresses and networks that still get through.
 }
 
 export interface ProjectPreview {
@@ -1770,6 +1778,7 @@ export interface ProjectPage {
   active: number; // Number of services with a running instance.
   release?: ProjectRelease; // The latest release.
   preview?: ProjectPreview; // Expiry settings of a preview environment.
+  maintenance?: ProjectMaintenance; // Present while the project is in maintenance mode.
   mayChange: boolean; // Whether you have permission to make changes.
   why?: string; // What the project is waiting for.
   problem?: string; // Why the last action is incomplete.
