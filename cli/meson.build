@@ -261,6 +261,7 @@ cli_sources = files(
     'compose/job_status.c',
     'compose/lists.c',
     'compose/logs.c',
+    'compose/maintenance.c',
     'compose/project.c',
     'compose/removal.c',
     'compose/run.c',

@@ -13,6 +13,7 @@
 #include "cli/compose/images.h"
 #include "cli/compose/lists.h"
 #include "cli/compose/logs.h"
+#include "cli/compose/maintenance.h"
 #include "cli/compose/project.h"
 #include "cli/compose/run.h"
 #include "cli/compose/states.h"
@@ -58,6 +59,7 @@ static const struct verb_row {
     {"rollback", verb_rollback, NEEDS_PROJECT | REPORTS | HAS_JSON},
     {"why", verb_why, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"scale", verb_scale, NEEDS_PROJECT | REPORTS},
+    {"maintenance", verb_maintenance, NEEDS_PROJECT},
     {"backup", verb_backup, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
     {"restore", verb_restore, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},

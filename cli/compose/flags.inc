@@ -59,6 +59,12 @@ VERB_FLAG(VERB_VERBOSE, "verbose", 0, NULL, CLI_NOTHING,
           "uploaded files and notes on the Compose file.")
 VERB_FLAG(VERB_LIST_BACKUPS, "list", 0, NULL, CLI_NOTHING,
           "List the backups instead of creating one.")
+VERB_FLAG(VERB_ALLOW_FROM, "allow-from", 0, "ADDRESS", CLI_TEXT,
+          "Let this address or network through. Can be repeated.")
+VERB_FLAG(VERB_PAGE, "page", 0, "FILE", CLI_FILE,
+          "Respond with this HTML page of up to 8 KiB. Default: one line of text.")
+VERB_FLAG(VERB_RETRY_AFTER, "retry-after", 0, "TIME", CLI_DURATION,
+          "The value of the Retry-After header. Default: 5m.")
 VERB_FLAG(VERB_VOLUMES, "volumes", 'v', NULL, CLI_NOTHING,
           "Remove the services with their named and anonymous volumes. Bind mounts stay.")
 VERB_FLAG(VERB_REMOVE_PROJECT, "remove-project", 0, NULL, CLI_NOTHING,

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "cli/compose/instances.h"
 #include "cli/compose/job_status.h"
+#include "cli/compose/maintenance.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -169,6 +170,9 @@ static json_t *row_of_project(const json_t *project)
     }
     if (active > 0) {
         (void)mu_buf_printf(&status, "%srunning(%d)", status.len > 0 ? ", " : "", active);
+    }
+    if (json_object_get(project, "maintenance") != NULL) {
+        (void)mu_buf_puts(&status, ", maintenance");
     }
     const char *id = cli_text(project, "id");
     mu_auto_free char *expiry = cli_preview_expiry(json_object_get(project, "preview"));
@@ -355,6 +359,7 @@ static int gather_rows(struct verb *v, json_t *rows)
     const json_t *row;
     json_auto_t *project = NULL, *apps = NULL, *named = json_object();
     int status = cli_project_get(v->s, v->group, false, &project);
+    verb_remind_of_maintenance(v->s, project);
     status = status != CLI_DONE ? status : verb_read_apps(v, &apps);
     for (i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
         const char *id = "";

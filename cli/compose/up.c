@@ -14,6 +14,7 @@
 #include "cli/compose/images.h"
 #include "cli/compose/job_status.h"
 #include "cli/compose/logs.h"
+#include "cli/compose/maintenance.h"
 #include "cli/compose/states.h"
 #include "cli/compose/summary.h"
 #include "cli/connection/addresses.h"
@@ -193,6 +194,8 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
     }
     if (status == CLI_DONE && !verb_has(v, CLI_JSON)) {
         verb_print_summary(v, &applied);
+        json_auto_t *project = verb_glance(s, "/muster/projects/", v->group + 1);
+        verb_remind_of_maintenance(s, project);
     }
     if (status == CLI_DONE && attaches) {
         a.deployment = json_string_value(applied.deployment);

@@ -234,6 +234,17 @@ const struct cli_command cli_area_compose[] = {
                             GUARD_PROJECT_NAME,
                             VERB_VERBOSE),
      VERB},
+    {.name = "compose maintenance",
+     .arguments = "on|off",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "make the project's domains respond with 503, or end that",
+     .text = "No container restarts, and the mode stays on across deploys. Published "
+             "ports stay open. Each 'on' replaces the options of the last one.\n\n"
+             "  muster compose maintenance on --allow-from 192.0.2.7 --page down.html",
+     .options = CLI_OPTIONS(VERB_ALLOW_FROM, VERB_PAGE, VERB_RETRY_AFTER),
+     VERB},
     {.name = "compose backup",
      .arguments = "[SERVICE]",
      .most = 1,

@@ -114,4 +114,13 @@ export const composeTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByRole("status").filter({ hasText: /This preview expires in [45] h.*removed with its data.*cron schedules and backups are disabled/ }).waitFor();
     await checkAccess(page, "preview");
   }],
+
+  ["a project in maintenance mode says so", async ({ cluster, page }) => {
+    await cluster.ask("PUT", "/muster/maintenance/pr/12", { allowFrom: ["192.0.2.7"] });
+    await page.goto(cluster.url);
+    const card = page.getByRole("article", { name: "pr/12" });
+    await card.getByText("Maintenance mode").waitFor();
+    await card.getByRole("link", { name: /^pr\/12/ }).click();
+    await page.getByRole("status").filter({ hasText: /Maintenance mode was turned on.*except to 192.0.2.7.*-p pr\/12 maintenance off/ }).waitFor();
+  }],
 ];

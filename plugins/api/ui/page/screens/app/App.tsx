@@ -29,6 +29,7 @@ import { releaseCreating } from "../../text/projects";
 import { failureText, phaseText } from "../../text/releases";
 import { detailsOf, withoutStep } from "../../text/sentences";
 import { BackupsCard } from "../backups/Backups";
+import { MaintenanceNotice } from "../project/Maintenance";
 import { PreviewNotice } from "../project/Preview";
 import { Actions, isSuspended } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
@@ -224,6 +225,7 @@ export function App({ id }: { id: string }) {
         <span className="grow" />
         <Actions app={app} />
       </div>
+      {project?.maintenance && <MaintenanceNotice id={project.id} maintenance={project.maintenance} />}
       {project?.preview && <PreviewNotice preview={project.preview} />}
       <Why app={app} />
       <FailedRelease app={app} />

@@ -27,6 +27,7 @@ import { BackupsCard } from "../backups/Backups";
 import { Approvals } from "./Approvals";
 import { Domains } from "./Domains";
 import { Logs, ServiceTerminal } from "./Logs";
+import { MaintenanceNotice } from "./Maintenance";
 import { OrderDialog } from "./orders";
 import { PreviewNotice } from "./Preview";
 import { Ahead, Reason, Releases, Unready } from "./Releases";
@@ -151,6 +152,7 @@ export function Project({ id }: { id: string }) {
       <nav className="parts" aria-label="Project">
         {TABS.map(([name, text]) => screens.get(name) && <Link key={name} to={toProject(id, name)} aria-current={name === tab ? "page" : undefined}>{text}</Link>)}
       </nav>
+      {project?.maintenance && <MaintenanceNotice id={project.id} maintenance={project.maintenance} />}
       {project?.preview && tab === "" && <PreviewNotice preview={project.preview} />}
       {project && (tab === "" || tab === "settings") && <Notices project={project} />}
       {allServices.length > services.length && <Notice tone="off" title={`Showing the first ${MOST_SERVICES} services.`} action={<Link className="button" to={toList(id)}>Show all {allServices.length}</Link>} />}

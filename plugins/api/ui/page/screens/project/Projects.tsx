@@ -33,7 +33,7 @@ function DomainLinks({ domains }: { domains: Domain[] }) {
   );
 }
 
-function ProjectCard({ project: { id, state, release, preview }, services, domains }: { project: SomeProject; services: AppRow[]; domains: Domain[] }) {
+function ProjectCard({ project: { id, state, release, preview, maintenance }, services, domains }: { project: SomeProject; services: AppRow[]; domains: Domain[] }) {
   const [tone, word] = conditionOf(state, services);
   const names = services.slice(0, NAMED).map((app) => nameIn(id, app.id)).join(", ");
   return (
@@ -43,6 +43,7 @@ function ProjectCard({ project: { id, state, release, preview }, services, domai
       <div className="why cut">{count(services.length, "service")}{services.length > 0 && `: ${names}${services.length > NAMED ? ", …" : ""}`}</div>
       {release && <div className="why beside"><span className="grow">Release {release.number}, <Age at={release.at} suffix=" ago" /></span>{release.outcome !== "succeeded" && <OutcomeMark release={release} />}</div>}
       {release?.subject && <div className="why cut">{release.subject}</div>}
+      {maintenance && <div className="why"><Status tone="busy">Maintenance mode</Status></div>}
       {preview && <div className="why expiry"><span className="label preview">Preview</span> <Expiry preview={preview} /></div>}
     </article>
   );
