@@ -193,6 +193,8 @@ static const struct wording {
     {"*", "/muster/tasks/*/enter", "A command in ", " was asked for", OF_TASK},
     {"*", "/muster/tasks/*/copy", "Files of ", " were read or written", OF_TASK},
     {"GET", "/ui/exec/*", "A terminal in ", " was asked for", OF_TASK},
+    {"POST", "/muster/network/close", "Closing a project to others", " was asked for",
+     OF_CLUSTER},
     {"PUT", "/muster/maintenance/*", "Maintenance mode of ", " was turned on", OF_APP},
     {"DELETE", "/muster/maintenance/*", "Maintenance mode of ", " was turned off",
      OF_APP},
