@@ -527,6 +527,42 @@ static void check_redirects(const struct mrt_at *in,
     }
 }
 
+static bool has_guard(const struct mu_app *app, size_t entry)
+{
+    return plug_site_get(app, entry, "allowFrom") != NULL ||
+           plug_site_get(app, entry, "basicAuth") != NULL;
+}
+
+/* An entry inherits no guard. So one that is written for a limit or for headers would
+ * open its path by accident. */
+static void check_opening(const struct mrt_at *in, const struct mu_app *app, size_t entry)
+{
+    const struct mu_exposed *e = &app->exposed[entry], *above = NULL;
+    if (e->path == NULL || has_guard(app, entry) ||
+        (plug_site_get(app, entry, "requestsPerMinute") == NULL &&
+         plug_site_get(app, entry, "responseHeaders") == NULL)) {
+        return;
+    }
+    size_t above_len = 0;
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        const struct mu_exposed *other = &app->exposed[i];
+        size_t len = other->path != NULL ? strlen(other->path) : 0;
+        if (i != entry && len >= above_len && plug_same_text(e->host, other->host) &&
+            (len == 0 ||
+             (strncmp(e->path, other->path, len) == 0 && e->path[len] == '/'))) {
+            above = other;
+            above_len = len;
+        }
+    }
+    if (above != NULL && has_guard(app, (size_t)(above - app->exposed))) {
+        mrt_refuse(
+            in, "path",
+            "would be open to everybody, because it does not inherit 'allowFrom' or "
+            "'basicAuth'. Repeat them in this entry. For a public path, write "
+            "'allowFrom: [0.0.0.0/0, \"::/0\"]'");
+    }
+}
+
 void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
 {
     struct mu_pairs redirected = {0};
@@ -544,6 +580,9 @@ void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool i
         } else {
             check_earlier(&in, app, &app->exposed[i]);
             check_site(&in, app, i);
+            if (!is_kept) { /* a rollback may have kept the guard above it */
+                check_opening(&in, app, i);
+            }
             check_role_check(&in, app, i);
             check_redirects(&in, app, i, &redirected);
         }
