@@ -251,12 +251,12 @@ def each_client_has_its_own_limit(p):
     rows = [(429, "::ffff:192.0.2.1"), (429, "192.0.2.9, 192.0.2.1"), (429, "192.0.2.1", "//login/x"), (400, "192.0.2.1", "/LOGIN"), (200, "192.0.2.1", "/"), (200, "192.0.2.1", "/api"),
             (200, "192.0.2.2"), (200, "::ffff:192.0.2.3"), (200, "192.0.2.1", "/login", STRANGER),
             (200, "2001:db8::1"), (200, "2001:db8::2"), (200, "2001:db8::3:0:0:1"), (429, "2001:db8::4"), (200, "2001:db8:0:1::1"),
-            (200, "unknown"), (200, "x"), (200, "y"), (429, "z")]
+            (200, "unknown"), (200, "x"), (200, "y"), (429, "z"), (429, "192.0.2.1", "/login/admin")]
     for status, *request in rows:
         check(statuses(1, *request) == [status], "the true client and the route decide", request)
     check(visit(BALANCER, "limited.test", "/login", "X-Forwarded-For: 192.0.2.1").getheader("Retry-After") == "60", "the client learns when to return")
     check(set(statuses(20, "192.0.2.1", "/")) == {200}, "a route without a limit has none")
-    wait(lambda: p.metric("gateway/over_limit/answers_total") == 7, "the refusals are counted", every=0.5)
+    wait(lambda: p.metric("gateway/over_limit/answers_total") == 8, "the refusals are counted", every=0.5)
     check(p.said["requests"] and not any(counts[1] for counts in p.said["requests"].values()), "and no instance is blamed", p.said["requests"])
 
 
@@ -282,7 +282,8 @@ def headers_stay_text(p, web):
 
 def a_site_defends_itself():
     web = Server()
-    limited = service("/limited", route("limited.test"), route("limited.test", "/login", per_minute=3), route("limited.test", "/api", per_minute=3))
+    limited = service("/limited", route("limited.test"), route("limited.test", "/login", per_minute=3), route("limited.test", "/login/admin"),
+                      route("limited.test", "/api", per_minute=3))
     with gateway(limited, instance("/limited", web), flags=[f"EDGE_TRUSTED={BALANCER}", "EDGE_SMALL=1"]) as p:
         worker = p.worker(".")
         maintenance_closes_the_domains(p, web)

@@ -52,17 +52,28 @@ static uint64_t id_of_route(const struct svc_door *d)
     return route != NULL ? mu_hash64(0, route, strlen(route)) : 0;
 }
 
-/* The route itself if it has headers, or else the nearest one above it. So a path that
- * gets its own entry, as for a limit, keeps the domain's headers. NULL: there is none. */
-static const struct svc_door *source_of_headers(const struct svc_port *port,
-                                                const struct svc_door *d)
+static bool has_headers(const struct svc_door *d)
+{
+    return d->headers != NULL;
+}
+
+static bool has_limit(const struct svc_door *d)
+{
+    return d->requests_per_minute != 0;
+}
+
+/* The route itself if it has the setting, or else the nearest one above it. So a path
+ * that gets its own entry keeps the domain's headers and limit. NULL: there is none. */
+static const struct svc_door *source_of_setting(const struct svc_port *port,
+                                                const struct svc_door *d,
+                                                bool (*has)(const struct svc_door *))
 {
     const struct svc_door *nearest = NULL;
     const char *path = path_of_route(d);
     for (size_t i = 0; i < port->door_count; i++) {
         const struct svc_door *other = &port->doors[i];
         size_t len = strlen(path_of_route(other));
-        if (other->headers != NULL && plug_same_text(other->host, d->host) &&
+        if (d->kind == SVC_ROUTE && has(other) && plug_same_text(other->host, d->host) &&
             strncmp(path, path_of_route(other), len) == 0 &&
             (path[len] == '\0' || path[len] == '/') &&
             (nearest == NULL || len > strlen(path_of_route(nearest)))) {
@@ -88,9 +99,10 @@ char *hap_site_value(const struct svc_service *s,
 {
     bool is_route = d->kind == SVC_ROUTE;
     bool is_strict = is_route && (svc_has_guarded_route(port) || has_limited_path(port));
-    const struct svc_door *headers = is_route ? source_of_headers(port, d) : NULL;
-    bool has_more = is_route && (s->maintenance.retry_after_s != 0 ||
-                                 d->requests_per_minute != 0 || headers != NULL);
+    const struct svc_door *headers = source_of_setting(port, d, has_headers);
+    const struct svc_door *limit = source_of_setting(port, d, has_limit);
+    bool has_more = is_route && (s->maintenance.retry_after_s != 0 || limit != NULL ||
+                                 headers != NULL);
     const char *path = d->path != NULL ? d->path : "-";
     if (!is_strict && !has_more && !svc_door_is_guarded(d) && d->redirect_to == NULL &&
         !d->strips_path && d->timeout_s == 0) {
@@ -108,8 +120,9 @@ char *hap_site_value(const struct svc_service *s,
                                      strlen(path))
                      : mu_buf_puts(&text, "-:"));
     if (has_more) {
-        (void)mu_buf_printf(&text, HAP_MORE "%" PRIx64 ":%" PRIu32 ":%" PRIx64 ":",
-                            id_of_route(d), d->requests_per_minute, id_of_route(headers));
+        (void)mu_buf_printf(
+            &text, HAP_MORE "%" PRIx64 ":%" PRIu32 ":%" PRIx64 ":", id_of_route(limit),
+            limit != NULL ? limit->requests_per_minute : 0, id_of_route(headers));
     }
     if (d->credentials != NULL) {
         (void)mu_buf_printf(&text, HAP_AUTH "%s:", d->credentials);
