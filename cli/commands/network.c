@@ -123,7 +123,7 @@ static void say_network(struct cli_session *s, const json_t *answer)
     cli_say(s, "%-10s %s", "Groups",
             json_is_true(json_object_get(answer, "isolate_groups"))
                 ? "closed to each other, unless an app has reachableFrom"
-                : "Compose projects are closed. Other apps are open at their known "
+                : "Compose projects in it are closed. Other apps are open at their known "
                   "ports, unless they have reachableFrom");
     struct cli_table t;
     mu_auto_free json_t **hosts = sorted_by_hosts(json_object_get(answer, "hosts"));

@@ -110,13 +110,15 @@ static bool has_joined(const char *guest, const char *other)
 }
 
 /* A container outside the network can take its neighbour's address, so it has no name
- * that could be listed. Only "/" covers it. */
-static bool is_listed(const char *from, const struct mu_strings *groups)
+ * that could be listed. Only "/" covers it. A project's list covers no groups below the
+ * listed ones, because those may be previews. */
+static bool is_listed(const char *from, const struct mu_strings *groups, bool is_exact)
 {
     for (size_t k = 0; k < groups->count; k++) {
         const char *group = groups->v[k];
-        if (strcmp(group, "/") == 0 ||
-            (from != NULL && is_within(from, group, strlen(group)))) {
+        size_t len = strlen(group);
+        if (strcmp(group, "/") == 0 || (from != NULL && is_within(from, group, len) &&
+                                        (!is_exact || len >= svc_group_len(from)))) {
             return true;
         }
     }
@@ -151,7 +153,7 @@ static enum svc_rule rule_of_kind(const char *from,
     if (to == NULL || (service != NULL && !service->is_closed && !is_of_project)) {
         return SVC_RULE_OPEN;
     }
-    if (service == NULL || !is_listed(from, &service->reachable_from)) {
+    if (service == NULL || !is_listed(from, &service->reachable_from, is_of_project)) {
         return SVC_RULE_NOT_LISTED;
     }
     return from != NULL ? SVC_RULE_LISTED : SVC_RULE_OPEN;

@@ -6,8 +6,8 @@
  *
  * An app is open to other groups unless it `is_closed`, and its own group includes the
  * groups below it. A service that `is_of_project` is always closed, also to the groups
- * below its project. Its `exempt_callers` are groups that reach it as if it were an app.
- * No I/O. */
+ * below its project and below those that it lists. Its `exempt_callers` are groups that
+ * reach it as if it were an app. No I/O. */
 #ifndef MU_SERVICES_REACH_H
 #define MU_SERVICES_REACH_H
 

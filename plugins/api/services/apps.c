@@ -114,6 +114,16 @@ static void count_bridged(struct svl_catalog *c, struct svl_app *a)
     count_for_project(c, a, &c->bridged_projects, &a->is_bridged, is_bridged);
 }
 
+static bool is_below_listed(const char *group, const struct mu_strings *list)
+{
+    bool is = false;
+    for (size_t i = 0; i < list->count; i++) {
+        size_t len = strlen(list->v[i]);
+        is |= strncmp(group, list->v[i], len) == 0 && group[len] == '/';
+    }
+    return is;
+}
+
 static void add_exempt_callers(const struct svl_catalog *c,
                                const struct svl_app *a,
                                struct svc_service *s)
@@ -128,9 +138,10 @@ static void add_exempt_callers(const struct svl_catalog *c,
         !plug_is_listed(&groups, SVC_BRIDGES)) {
         mu_strings_add(&groups, SVC_BRIDGES);
     }
-    /* A closed app was open only to the groups below its own. */
+    /* A closed app was open only to the groups below its own and the listed ones. */
     for (size_t i = 0; i < groups.count; i++) {
-        if (!s->is_closed || svc_is_in_group_of(groups.v[i], a->id)) {
+        if (!s->is_closed || svc_is_in_group_of(groups.v[i], a->id) ||
+            is_below_listed(groups.v[i], &s->reachable_from)) {
             mu_strings_add(&s->exempt_callers, groups.v[i]);
         }
     }

@@ -176,7 +176,8 @@ struct svl_catalog {
     struct mu_map ports_up;    /* a service's id and a port's id -> size_t: instances */
     struct mu_map
         releasing_projects; /* a group -> size_t: Compose services in a release */
-    /* A group -> size_t: Compose services whose definition or tasks are on a bridge. */
+    /* A group and "/" -> size_t: Compose services with a definition or tasks on a bridge.
+     */
     struct mu_map bridged_projects;
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */

@@ -308,6 +308,24 @@ static void an_old_project_that_leaves_the_bridge_keeps_its_callers(void **state
     assert_false(reaches(NULL, "/new/db"));
 }
 
+static void a_list_covers_only_the_old_groups_below_its_entries(void **state)
+{
+    (void)state;
+    start();
+    put("/shop/db", "'reachableFrom':['/team']," SERVICE);
+    put("/team/blog/web", SERVICE);
+    put("/team/pr-1/web", PREVIEW);
+    upgrade();
+    assert_true(reaches("/team/blog/web", "/shop/db") &&
+                reaches("/team/web", "/shop/db"));
+    assert_false(reaches("/team/pr-1/web", "/shop/db"));
+    report_call("/team/blog/web", "/shop/db", true);
+    assert_has(close_project("/shop", true), "[\"/team\",\"/team/blog\"]");
+    assert_true(reaches("/team/blog/web", "/shop/db"));
+    report_call("/team/pr-1/web", "/shop/db", false);
+    assert_has(advice(), "That is a preview");
+}
+
 static void a_failed_commit_is_repeated(void **state)
 {
     (void)state;
@@ -348,7 +366,11 @@ static void a_project_is_open_to_bridges_only_while_it_is_on_one(void **state)
     assert_false(reaches(NULL, "/blog/web") || reaches("/blog/web", "/shop/db"));
     assert_true(prl_bridge_gives_access(NETWORK, "/blog/spy"));
     assert_false(prl_bridge_gives_access(NETWORK, "/shop/worker"));
+    report_call(SVC_BRIDGES, "/blog/web", false);
+    assert_has(advice(), "move the caller to the private network");
+    assert_has(advice(), "declared ports: /shop.");
     put("/shop/web", SERVICE);
+    assert_string_equal(advice(), "");
     assert_false(reaches(NULL, "/shop/db"));
     assert_false(prl_bridge_gives_access(NETWORK, "/blog/spy"));
 }
@@ -442,6 +464,7 @@ int main(void)
         WORLD_TEST(a_new_project_inherits_nothing_from_its_name),
         WORLD_TEST(a_renamed_service_keeps_its_callers_by_an_alias),
         WORLD_TEST(an_old_project_that_leaves_the_bridge_keeps_its_callers),
+        WORLD_TEST(a_list_covers_only_the_old_groups_below_its_entries),
         WORLD_TEST(a_failed_commit_is_repeated),
         WORLD_TEST(the_status_names_a_refusal_until_it_is_allowed),
         WORLD_TEST(a_project_is_open_to_bridges_only_while_it_is_on_one),

@@ -206,7 +206,10 @@ static enum svc_access model_access(const struct party *from,
         return SVC_NO_PORT;
     }
     for (size_t i = 0; s != NULL && i < s->reachable_from.count; i++) {
-        if (is_below(from->id, s->reachable_from.v[i])) {
+        const char *listed = s->reachable_from.v[i];
+        bool is_named = strcmp(listed, "/") == 0 || strcmp(listed, from->id) == 0 ||
+                        strcmp(listed, from->group) == 0;
+        if (is_project ? is_named : is_below(from->id, listed)) {
             return SVC_ALL_PORTS;
         }
     }

@@ -421,6 +421,8 @@ static void tell_remedy(const struct prl_network *n,
         list_caller(&r, refused);
         mu_strings_release(&r.callers);
         mu_strings_add(&r.callers, refused);
+        const struct svl_app *a = mu_map_get(&n->catalog->apps, refused);
+        r.is_for_preview = a != NULL && a->def != NULL && is_of_preview(a->def);
     }
     if (r.callers.count > 0) {
         cb(arg, &r);
@@ -458,7 +460,9 @@ void prl_callers_each_refused(const struct prl_network *n, prl_remedy_cb cb, voi
         mu_auto_free char *member = member_of_caller(&s, caller);
         const struct svc_service *service =
             mu_map_get(&n->catalog->table.services, prl_call_service(e->key));
-        if (service != NULL &&
+        /* The last call of a container that has left the bridge may look refused. */
+        bool has_left = member == NULL && mu_map_get(&s.groups, SVC_BRIDGES) == NULL;
+        if (service != NULL && !has_left &&
             svc_rule_between(member, service->member, service) == SVC_RULE_NOT_LISTED) {
             tell_remedy(n, &s, service->id, caller, cb, arg);
         }

@@ -26,6 +26,7 @@ struct prl_remedy {
     const struct svl_app *app;
     struct mu_strings callers;        /* ids, or SVC_BRIDGES */
     struct mu_strings reachable_from; /* the whole list, with the present entries */
+    bool is_for_preview;              /* the refused caller is one */
 };
 typedef void (*prl_remedy_cb)(void *arg, const struct prl_remedy *remedy);
 /* Call cb for each service with calls that only an exemption allows. */

@@ -157,16 +157,43 @@ static void advise_on_refusal(void *arg, const struct prl_remedy *r)
         return;
     }
     MU_AUTO_BUF(text, OPENING_TEXT_MAX);
-    (void)mu_buf_printf(&text, "%s has refused a connection from %s. To allow it, ",
-                        sees_service ? r->app->id : "another project",
-                        name_of_caller(caller));
-    if (sees_service) {
+    (void)mu_buf_printf(
+        &text, "%s has refused a connection from %s%s. To allow it, ",
+        sees_service ? r->app->id : "another project", name_of_caller(caller),
+        r->is_for_preview ? ". That is a preview, whose variables may name "
+                            "production by mistake"
+                          : "");
+    if (strcmp(caller, SVC_BRIDGES) == 0) {
+        (void)mu_buf_puts(&text,
+                          "move the caller to the private network, and add its group "
+                          "to 'reachableFrom'");
+    } else if (sees_service) {
         put_remedy(r, &text);
     } else {
         (void)mu_buf_printf(&text, "ask its team to add %.*s to 'reachableFrom'",
                             (int)svc_group_len(caller), caller);
     }
     mu_strings_add(a->out, mu_buf_str(&text));
+}
+
+/* Without the private network, there is nothing to advise. */
+static void advise_on_bridges(const struct prl_network *n, const struct adviser *a)
+{
+    MU_AUTO_BUF(names, OPENING_TEXT_MAX);
+    mu_map_foreach (e, &n->catalog->bridged_projects) {
+        mu_auto_free char *project = plug_copy(e->key, strlen(e->key) - 1);
+        if (n->catalog->private_count > 0 &&
+            plug_may(a->viewer, MU_ACTION_VIEW_APPS, project)) {
+            (void)mu_buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", project);
+        }
+    }
+    if (names.len > 0) {
+        mu_auto_free char *text = plug_format(
+            "these projects are in bridge mode, so all containers of the cluster reach "
+            "their declared ports: %s. 'muster compose up --network=private' moves one",
+            mu_buf_str(&names));
+        mu_strings_add(a->out, text);
+    }
 }
 
 void prl_openings_advise(const struct prl_network *n,
@@ -198,6 +225,7 @@ void prl_openings_advise(const struct prl_network *n,
         mu_strings_add(out, text);
     }
     prl_callers_each_exempt(n, advise_on_exemption, &a);
+    advise_on_bridges(n, &a);
 }
 
 /* ---- closing ---- */
