@@ -57,14 +57,27 @@ static bool has_network_name(const char *id, const char *name)
     return *name == '\0';
 }
 
-static const char *
-stored_network(const struct cmp_apps *all, const struct cmp_app *a, const char *name)
+static const char *network_named(const json_t *ids, const char *name)
 {
     size_t i;
     const json_t *id;
-    json_array_foreach (cmp_carried_networks(all, a), i, id) {
+    json_array_foreach (ids, i, id) {
         if (json_string_length(id) > 0 && has_network_name(json_string_value(id), name)) {
             return json_string_value(id);
+        }
+    }
+    return NULL;
+}
+
+/* Return the network of another project that a stored service has joined, or NULL. */
+static const char *joined_project_network(const struct cmp_apps *all, const char *name)
+{
+    size_t i;
+    const json_t *app;
+    json_array_foreach (all->cluster->apps, i, app) {
+        const char *id = network_named(json_object_get(app, "sharedNetworks"), name);
+        if (id != NULL && !cmp_begins(id, PLUG_NETWORKS_PREFIX)) {
+            return id;
         }
     }
     return NULL;
@@ -89,13 +102,13 @@ static const char *choose_network(struct cmp_apps *all,
         answer != NULL ? cli_text(answer, "id")
                        : mu_arena_printf(&all->r->arena, PLUG_NETWORKS_PREFIX "%s", name);
     bool is_barred = json_is_false(json_object_get(answer, "may_join"));
+    bool is_external = cmp_is(network, "external", "true");
     /* The network's own project may be hidden from this person, or deleted for a while.
      * Another project may get a network of the same name. So only a guest that came
      * before its network moves. */
-    const char *stored = stored_network(all, a, name);
+    const char *stored = network_named(cmp_carried_networks(all, a), name);
     if (stored != NULL) {
-        bool was_early = cmp_begins(stored, PLUG_NETWORKS_PREFIX) &&
-                         cmp_is(network, "external", "true");
+        bool was_early = cmp_begins(stored, PLUG_NETWORKS_PREFIX) && is_external;
         return was_early && !is_barred ? id : stored;
     }
     if (!ends_with_network_name(id) || strchr(name, '/') != NULL) {
@@ -105,7 +118,7 @@ static const char *choose_network(struct cmp_apps *all,
         return NULL;
     }
     /* The masters refuse a new service that cannot get the external network it needs. */
-    if (is_barred && !cmp_is(network, "external", "true")) {
+    if (is_barred && !is_external) {
         cmp_warn(all->r, network,
                  "This network joins no other project, because you lack that permission. "
                  "An administrator can add %s to your --apps, or apply this file once.",
@@ -113,7 +126,35 @@ static const char *choose_network(struct cmp_apps *all,
         return NULL;
     }
     cmp_kept_guard(all, a, CMP_KEPT_UNSHARED_NETWORK, network->key);
-    return id;
+    /* A new service follows the others. The masters still check the permission. */
+    const char *joined = is_external ? joined_project_network(all, name) : NULL;
+    return joined != NULL ? joined : id;
+}
+
+/* A name such as shop_default may mean a project's network, which `id` is not. */
+static void warn_of_missed_project(struct cmp_apps *all,
+                                   const struct cmp_node *network,
+                                   const char *name,
+                                   const char *id)
+{
+    const json_t *answer = json_object_get(all->cluster->networks, name);
+    const char *other = cli_text(answer, "same_name");
+    if (!cmp_is(network, "external", "true") || !cli_is(answer, "id", id)) {
+        return;
+    }
+    if (other[0] != '\0') {
+        cmp_warn(all->r, network,
+                 "This is the network %s, which other projects use, and not %s. To join "
+                 "that one, give each service 'x-muster: {sharedNetworks: [%s]}'.",
+                 id, other, other);
+    } else if (json_is_true(json_object_get(answer, "unused")) &&
+               strchr(name, '_') != NULL) {
+        cmp_warn(all->r, network,
+                 "No other project is on the network '%s'. If it belongs to a project, "
+                 "run 'up' again after that project is deployed. A deployer then needs "
+                 "/PROJECT/NETWORK in --apps.",
+                 name);
+    }
 }
 
 static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *key)
@@ -135,6 +176,9 @@ static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *ke
     }
     const char *id = choose_network(all, a, network, name);
     if (id != NULL) {
+        if (own == NULL) {
+            warn_of_missed_project(all, network, name, id);
+        }
         cmp_json_add(a->json, "sharedNetworks", json_string(id));
     }
 }

@@ -1,6 +1,7 @@
 /* See shared_networks.h. */
 #include "rights/shared_networks.h"
 
+#include "apps/app_network.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
 #include "rights/verdict.h"
@@ -37,6 +38,14 @@ int plug_networks_refusal(const struct plug_viewer *v,
                 "id to %s, or apply this definition once.",
                 id,
                 plug_remedy(v, "your rule for 'change_apps' in --acls", "your --apps"));
+            /* The text must not tell whether such a project exists. */
+            if (strncmp(network, PLUG_NETWORKS_PREFIX, strlen(PLUG_NETWORKS_PREFIX)) ==
+                    0 &&
+                strchr(network, '_') != NULL) {
+                (void)mu_buf_puts(out, " If the network belongs to a project, add "
+                                       "/PROJECT/NETWORK instead, such as /shop/default "
+                                       "for shop_default.");
+            }
             plug_note_refused(v, "networks", mu_buf_str(out));
             return 403;
         }

@@ -60,9 +60,19 @@ def no_other_project_takes_a_network_over():
 
 
 def the_right_to_a_network_of_a_project_is_enough():
+    guest = {"default": {"external": True, "name": "edge_default"}}
+    check("run 'up' again" in muster("apply", "early", {}, guest), "a guest that comes before the network's project is warned")
     muster("apply", "edge", {})
-    muster("apply", "wiki", {}, {"default": {"external": True, "name": "edge_default"}}, token_for("wiki", role="deployer", apps="/wiki,/edge/default"))
-    check(stored("wiki")["sharedNetworks"] == ["/edge/default"], "the deployer has joined it")
+    muster("apply", "wiki", {}, guest, token_for("wiki", role="deployer", apps="/wiki,/edge/default"))
+    check(stored("wiki")["sharedNetworks"] == ["/edge/default"], "the deployer has joined it, although the early guest is elsewhere")
+    check("sharedNetworks: [/edge/default]" in muster("diff", "late", {}, guest, status=7), "an administrator learns of both networks")
+    check("Warning" not in muster("apply", "early", {}, guest) and stored("early")["sharedNetworks"] == ["/edge/default"], "the early guest moves")
+    narrow = token_for("stranger", role="deployer", apps="/early,/late")
+    said = muster("apply", "late", {}, guest, narrow, status=1)
+    check("/PROJECT/NETWORK" in said and "/edge/default" not in said, "the refusal advises, and reveals no project", said)
+    (C.dir / "compose.yaml").write_text(json.dumps({"services": {name: {"image": "busybox", "scale": 0} for name in ("web", "new")}, "networks": guest}))
+    done = run(["apply", "-f", C.dir / "compose.yaml", "--name", "early"], narrow)
+    check(done.returncode == 1 and "network '/edge/default'" in done.stderr, "a new service needs the permission for the network of the others", done)
 
 
 def an_unusual_name_keeps_a_network_alone():

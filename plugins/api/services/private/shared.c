@@ -3,6 +3,7 @@
 
 #include "apps/app_network.h"
 #include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "kit/texts.h"
 #include "rights/shared_networks.h"
 #include "services/reach.h"
@@ -27,22 +28,22 @@ static const char *segment_named(const struct mu_app *app, const char *name)
     return has ? segment : NULL;
 }
 
-/* Return the id of a group's segment with this name, or NULL. If other groups use the
- * network `plain`, no new group can take its name. */
+/* Return the id of another group's segment with the name of the network `plain`, or NULL.
+ * `is_used` tells whether another group is on `plain` itself. */
 static char *find_segment(const struct svl_catalog *c,
                           const struct plug_viewer *viewer,
                           const char *plain,
-                          const char *group)
+                          const char *group,
+                          bool *is_used)
 {
     mu_auto_free char *found = NULL, *asker = plug_format("%s/_", group);
+    *is_used = false;
     mu_map_foreach (e, &c->apps) {
         const struct mu_app *app = ((const struct svl_app *)e->value)->def;
         if (app == NULL || !app->is_private || svc_is_in_group_of(app->id, asker)) {
             continue;
         }
-        if (plug_is_listed(&app->shared_networks, plain)) {
-            return NULL;
-        }
+        *is_used |= plug_is_listed(&app->shared_networks, plain);
         const char *segment = segment_named(app, plain + strlen(PLUG_NETWORKS_PREFIX));
         if (found != NULL || segment == NULL) {
             continue;
@@ -70,8 +71,18 @@ int prl_write_shared(const struct svl_catalog *c,
         return 400;
     }
     mu_auto_free char *plain = plug_format(PLUG_NETWORKS_PREFIX "%s", name);
-    mu_auto_free char *segment = find_segment(c, viewer, plain, group);
-    const char *id = segment != NULL ? segment : plain;
+    bool is_used;
+    mu_auto_free char *segment = find_segment(c, viewer, plain, group, &is_used);
+    /* No project can take the name of a network that other groups use. But a permission
+     * for only the project's network shows which of the two the asker means. */
+    bool is_segment =
+        segment != NULL &&
+        (!is_used || (plug_may_join(viewer, segment) && !plug_may_join(viewer, plain)));
+    const char *id = is_segment ? segment : plain;
+    if (!is_segment && plug_may_join(viewer, plain)) {
+        mu_jw_kv_bool(w, "unused", !is_used);
+        plug_kv_optional(w, "same_name", segment);
+    }
     mu_jw_kv_string(w, "id", id);
     mu_auto_free char *right = plug_network_right(id);
     mu_jw_kv_string(w, "right", right);
