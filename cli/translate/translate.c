@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/applying/pruning.h"
 #include "apps/compose/conventions.h"
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
@@ -478,6 +479,9 @@ void cmp_translate(const struct cmp_world *world,
             translate_project(&all, request, stack);
             stack->provenance.override_file = mu_xstrdup(project.override_file);
         }
+        /* A Compose file has no subgroups, so they are other projects or previews. */
+        (void)json_array_append_new(stack->inactive,
+                                    json_sprintf("%s" PLUG_KEEP_SUBGROUPS, all.group));
         CMP_EACH(service, project.inactive)
         {
             const char *name = cmp_app_name(&r, service->text);

@@ -129,6 +129,19 @@ def prune_deletes_only_in_named_groups_and_no_volumes(c):
     check(sorted(versions(c, "/p")) == ["/p/db", "/p/web", "/px"], "the volume and other groups stay", versions(c, "/p"))
 
 
+def a_compose_file_prunes_no_nested_project(c):
+    r = Repository(c, "nested")
+    idle, cron = {"image": "a", "scale": 0}, {"image": "a", "x-muster": {"schedule": "0 0 1 1 *"}}
+    r.write("compose.yaml", json.dumps({"services": {"web": idle, "old": idle, "nightly": cron}}))
+    for name in "w", "w/pr-1":
+        r.run(f"apply -f compose.yaml --name {name}", 0)
+    r.write("compose.yaml", json.dumps({"services": {"web": idle}}))
+    for line, code in ("diff -f compose.yaml --name w", 0), ("compose -p w up -d --remove-orphans", 0):
+        check("pr-1" not in r.run(line, code), "the nested project is no orphan", line)
+    check(sorted(versions(c, "/w/")) == ["/w/pr-1/old", "/w/pr-1/web", "/w/web"], "only the own app is gone", versions(c, "/w/"))
+    check([c.ask("GET", f"/muster/jobs/{job}")[0] for job in ("w.nightly", "w.pr-1.nightly")] == [404, 200], "only the own job is gone")
+
+
 def prune_retires_no_app_that_only_has_the_label(c):
     r = Repository(c, "labelled")
     container = {"type": "DOCKER", "docker": {"image": "a"}, "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}
@@ -441,7 +454,7 @@ def checks_lose_a_delay_that_nobody_has_written(c):
 def files_are_applied():
     with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="", agent_flags=["--launcher=posix"]) as c:  # so it starts no images
         print("ab" * 32, file=key, flush=True)
-        for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes,
+        for part in (only_what_differs_is_changed, all_errors_have_a_place, prune_deletes_only_in_named_groups_and_no_volumes, a_compose_file_prunes_no_nested_project,
                      prune_retires_no_app_that_only_has_the_label, a_running_deployment_is_followed_or_in_the_way, files_of_a_folder_are_sent_and_compared, the_how_to_works,
                      the_diff_says_what_would_not_fit, pins_and_numbers_of_hosts_are_no_change,
                      a_compose_project_loses_no_service_and_no_secret, a_prune_that_is_cancelled_has_failed, jobs_are_applied_like_apps,

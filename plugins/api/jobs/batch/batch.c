@@ -7,6 +7,7 @@
 
 #include "answers.h"
 #include "apps/app_secrets.h"
+#include "apps/applying/pruning.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "batch/codec_job_batch.h"
@@ -76,15 +77,8 @@ static bool is_in_a_named_group(const struct jap_batch *b, const char *id)
 {
     char path[JOB_ID_MAX + 2];
     job_path(id, path);
-    if (plug_texts_have(&b->kept, path)) {
-        return false;
-    }
-    bool is = plug_texts_have(&b->groups, "/");
-    for (char *slash; !is && (slash = strrchr(path, '/')) != NULL;) {
-        *slash = '\0';
-        is = plug_texts_have(&b->groups, path);
-    }
-    return is;
+    return !plug_texts_have(&b->kept, path) &&
+           plug_is_in_named_group(&b->groups, &b->kept, path);
 }
 
 static void plan_stored_job(void *arg, const struct job_row *row)

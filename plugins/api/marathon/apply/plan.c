@@ -9,6 +9,7 @@
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "apps/applying/guards.h"
+#include "apps/applying/pruning.h"
 #include "apps/compose/derive.h"
 #include "apps/compose_service.h"
 #include "definitions/app_id.h"
@@ -63,18 +64,6 @@ static void sort_texts(struct mu_strings *texts)
     }
 }
 
-static bool is_in_named_group(const struct mrt_plan *p, const char *id)
-{
-    char group[MU_APP_ID_MAX];
-    bool is = plug_texts_have(&p->named_groups, "/");
-    (void)snprintf(group, sizeof(group), "%s", id);
-    for (char *slash; !is && (slash = strrchr(group, '/')) != NULL;) {
-        *slash = '\0';
-        is = plug_texts_have(&p->named_groups, group);
-    }
-    return is;
-}
-
 /* Add the groups around this id, and perhaps some that are listed already. */
 static void add_parents(const char *id, struct mu_strings *out)
 {
@@ -109,7 +98,7 @@ static int find_unlisted(struct mrt_plan *p,
                  : 0;
     for (size_t i = 0; i < all.count; i++) {
         const struct mu_app *app = all.v[i];
-        if (!is_in_named_group(p, app->id)) {
+        if (!plug_is_in_named_group(&p->named_groups, &p->batch.kept, app->id)) {
             continue;
         }
         add_parents(app->id, existing);
