@@ -63,14 +63,20 @@ static int check_secrets_exist(const struct cli_applying *a)
 int cli_review_kept_defaults(const struct cli_applying *a)
 {
     const char *text;
-    const json_t *unused;
+    const json_t *is_default;
+    bool has_default = false;
     json_t *ending = a->sources.stack.ending_defaults;
-    json_object_foreach (ending, text, unused) {
+    json_object_foreach (ending, text, is_default) {
+        has_default |= json_is_true(is_default);
         cli_hint(a->s, "Warning: %s", text);
     }
     if (json_object_size(ending) == 0 || a->is_diff ||
         cli_has(&a->s->args, CLI_DROP_DEFAULTS)) {
         return CLI_DONE;
+    }
+    if (!has_default) {
+        cli_error(a->s, "Nothing is changed, because a published port would close.");
+        return CLI_FAILED;
     }
     cli_error(a->s,
               "Nothing is changed, because the current defaults could harm a service.");

@@ -58,7 +58,8 @@ static int read_maintenance_flags(struct verb *v, json_t *body)
     return CLI_DONE;
 }
 
-/* Add the project's domains that a gateway serves, and its published ports. */
+/* Add a line for each of the project's domains that a gateway serves, and for each of its
+ * published ports. */
 static int list_entrances(struct verb *v, json_t *domains, json_t *ports)
 {
     json_auto_t *answer = NULL;
@@ -71,14 +72,20 @@ static int list_entrances(struct verb *v, json_t *domains, json_t *ports)
             continue;
         }
         json_array_foreach (json_object_get(service, "addresses"), k, address) {
-            json_t *text = json_object_get(address, "text");
+            const char *text = cli_text(address, "text");
             if (!json_is_true(json_object_get(address, "served"))) {
                 continue;
             }
             if (cli_is(address, "kind", "route")) {
-                (void)json_array_append(domains, text);
+                const char *target = cli_text(address, "redirect_to");
+                (void)json_array_append_new(
+                    domains, json_sprintf("%s %s%s", text,
+                                          target[0] != '\0' ? "redirects to "
+                                                            : "responds with 503",
+                                          target));
             } else if (cli_is(address, "kind", "public")) {
-                (void)json_array_append(ports, text);
+                (void)json_array_append_new(
+                    ports, json_sprintf("%s is a published port, and stays open", text));
             }
         }
     }
@@ -170,12 +177,12 @@ static int switch_maintenance(struct verb *v, const json_t *body)
     return status != CLI_DONE ? status : await_confirmations(v->s, body != NULL);
 }
 
-static void say_entrances(struct cli_session *s, const json_t *list, const char *state)
+static void say_entrances(struct cli_session *s, const json_t *list)
 {
     size_t i;
     const json_t *text;
     json_array_foreach (list, i, text) {
-        cli_say(s, "  %s %s", json_string_value(text), state);
+        cli_say(s, "  %s", json_string_value(text));
     }
 }
 
@@ -197,8 +204,8 @@ static int begin_maintenance(struct verb *v)
     status = status != CLI_DONE ? status : switch_maintenance(v, body);
     if (status == CLI_DONE) {
         cli_say(v->s, "Maintenance mode of %s is on.", v->group + 1);
-        say_entrances(v->s, domains, "responds with 503");
-        say_entrances(v->s, ports, "is a published port, and stays open");
+        say_entrances(v->s, domains);
+        say_entrances(v->s, ports);
     }
     return status;
 }

@@ -318,7 +318,8 @@ void cmp_kept_guard(struct cmp_apps *all,
         CLI_PLACE_OF(a->service->place), a->service->key,
         row->remedy != NULL ? "changes" : loss, with_subject(&s, row->harm), remedy);
     /* The name of the file need not be UTF-8. */
-    (void)json_object_set_new_nocheck(all->out->ending_defaults, text, json_true());
+    (void)json_object_set_new_nocheck(all->out->ending_defaults, text,
+                                      json_boolean(kept != CMP_KEPT_INTERNAL_PORT));
 }
 
 void cmp_kept_write(struct cmp_apps *all, struct cmp_app *a)

@@ -53,7 +53,7 @@ struct cli_stack {
      * null if the command reads no secrets, and {"parts"} if the leader makes them. */
     json_t *secrets;
     json_t *places;   /* an app's id -> "FILE:LINE:COLUMN" of its service */
-    json_t *inactive; /* the ids of the services that are not selected */
+    json_t *inactive; /* `keep`: the services that are not selected, and the subgroups */
     bool is_private;  /* the project's form (networks.h) */
     struct cmp_cluster cluster;
     struct cmp_preview preview;
@@ -82,9 +82,10 @@ struct cli_stack {
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
     json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
 
-    json_t *ending_defaults; /* the keys are the messages of kept_defaults.h */
-    json_t *corrections;     /* [{"id", "text"}], for cli/apply/corrected.h */
-    json_t *postponed; /* the ids of services with a change that waits for a restart */
+    /* From each message of kept_defaults.h to whether it is about a default. */
+    json_t *ending_defaults;
+    json_t *corrections; /* [{"id", "text"}], for cli/apply/corrected.h */
+    json_t *postponed;   /* the ids of services with a change that waits for a restart */
     json_t *repeatable_jobs; /* the definitions that cli/apply/again.h may run again */
 
     /* The definitions before a part was selected. NULL if `group` has them all. */

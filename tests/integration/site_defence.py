@@ -57,7 +57,8 @@ class Visitors(threading.Thread):
 class Shop:
     def __init__(self, site):
         self.site = site
-        self.env = {**os.environ, "MUSTER_URL": URL, "MUSTER_CA": str(site.project / "ca.pem"), "MUSTER_TOKEN": self.token("--role=deployer", "--apps=/shop", "--hosts=shop.example.org")}
+        self.env = {**os.environ, "MUSTER_URL": URL, "MUSTER_CA": str(site.project / "ca.pem"),
+                    "MUSTER_TOKEN": self.token("--role=deployer", "--apps=/shop", "--hosts=shop.example.org,www.shop.example.org")}
 
     def token(self, *flags):
         return self.site.admin("token", "create", "t" + os.urandom(4).hex(), *flags).stdout.strip()
@@ -81,7 +82,7 @@ def settings_change_without_a_restart(shop):
     seen = [visit("/login") for _ in range(11)]
     check([r.status for r in seen] == [200] * 10 + [429] and seen[0].getheader("X-Frame-Options") == "DENY", "the path has its limit, and the domain's headers", [r.status for r in seen])
     check(visit("/login", OFFICE).status == visit().status == 200, "other clients and paths are not affected")
-    entry = "services: {web: {x-muster: {expose: !override [{port: 3000, host: shop.example.org, responseHeaders: {%s}}]}}}"
+    entry = "services: {web: {x-muster: {expose: !override [{port: 3000, host: shop.example.org, redirectFrom: [www.shop.example.org], responseHeaders: {%s}}]}}}"
     override.write_text(entry % "Content-Length: 1")
     shop.muster("compose up -d", None, "only the app can set it")
     override.write_text(entry % r"""user: 1.10, path: '"passwordHash":"}] $$HOME \n'""")
@@ -132,7 +133,7 @@ def the_mode_lasts_and_shows(shop):
 
 
 def the_mode_goes_with_the_project(shop):
-    shop.muster("compose maintenance on")
+    shop.muster("compose maintenance on", 0, "www.shop.example.org redirects to shop.example.org")
     shop.muster("compose down --remove-project")
     wait(lambda: "maintenance" not in shop.muster("status --json").stdout, "a removed project has no mode")
 

@@ -157,6 +157,7 @@ def an_internal_service_closes_no_port_by_surprise(leader, folder):
             assert [m.get("hostPort") for m in app["container"]["portMappings"]] == [0 if "bridge" in form else None], app
             assert app["labels"].get("MUSTER_COMPOSE_HOST_PORTS") == ("," if "bridge" in form and "udp" in port else None), app
             assert leader.translate(folder, published, verb="apply") is None and "add a network that is not internal" in leader.output, leader.output
+            assert "a published port would close" in leader.output and "defaults" not in leader.output, leader.output
             assert leader.translate(folder, closed) and "would close" not in leader.output, leader.output
             for fixed in {"ports": [port], "networks": ["back", "default"]}, {"networks": ["back"]}:
                 write(folder, fixed)

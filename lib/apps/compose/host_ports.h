@@ -43,6 +43,19 @@ static inline bool plug_is_private_host_port(const struct mu_task_info *task,
     return is_translated && !plug_is_public_on_host(label, name);
 }
 
+/* The same question about a definition. */
+static inline bool plug_is_private_mapping(const struct mu_app *app,
+                                           const struct mu_app_port_mapping *port)
+{
+    char name[16];
+    (void)snprintf(name, sizeof(name), "%s-%u",
+                   port->protocol != NULL ? port->protocol : "tcp", port->container_port);
+    return !app->is_private && plug_has_label_of_service(&app->labels) &&
+           port->name != NULL && strcmp(port->name, name) == 0 &&
+           !plug_is_public_on_host(mu_pairs_get(&app->labels, PLUG_LABEL_HOST_PORTS),
+                                   name);
+}
+
 static inline bool plug_has_private_host_port(const struct mu_task_info *task)
 {
     for (size_t i = 0; i < task->container.ports.count; i++) {

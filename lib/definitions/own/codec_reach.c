@@ -81,7 +81,16 @@ void mrt_reachable_decode(const struct mrt_at *at, const json_t *body, struct mu
                             "/backoffice, or / for all");
             continue;
         }
-        if (strcmp(id, "/") != 0) {
+        /* A project's Compose name may have letters that its id replaces. */
+        char meant[MU_APP_ID_MAX];
+        for (size_t k = 0, len = strlen(id); k <= len; k++) {
+            meant[k] = (char)(id[k] == '_' ? '-' : tolower((unsigned char)id[k]));
+        }
+        if (strcmp(meant, id) != 0) {
+            mrt_problem_add(
+                at->problems, MRT_MODEL, path,
+                "must be an id, which has no '_' and no capital letter. Write %s", meant);
+        } else if (strcmp(id, "/") != 0) {
             mrt_app_id_check(id, path, at->problems);
         }
         add_once(&app->reachable_from, id);

@@ -503,6 +503,7 @@ write_route(struct report *r, const struct svc_port *p, const struct svc_door *d
                                  : plug_format("%s://%s%s%s/", is_tls ? "https" : "http",
                                                d->host, suffix, path));
     write_made(&r->w, "text", plug_format("%s%s", d->host, path));
+    plug_kv_optional(&r->w, "redirect_to", d->redirect_to);
     mu_jw_object_end(&r->w);
 }
 

@@ -579,6 +579,9 @@ static void why_names_the_rule_and_the_way_out(void **state)
         {"from=outside&to=/third&port=81", "its hosts", "\"allowed\":true", 200},
         {"from=outside&to=/third&port=81&protocol=udp", "neither", "\"allowed\":false",
          200},
+        {"from=outside&to=/old/redis&port=6379", "hosts filter", "\"allowed\":false",
+         200},
+        {"from=outside&to=/old/redis&port=80", "its hosts", "\"allowed\":true", 200},
         {"from=host&to=/hidden", "", "no app, pod or job /hidden", 404},
         {"from=host&to=/other&port=65536", "", "1 to 65535", 400},
         {"from=host&to=/other&protocol=sctp", "", "tcp or udp", 400},
@@ -593,6 +596,11 @@ static void why_names_the_rule_and_the_way_out(void **state)
     world_put("{'id':'/third','expose':[{'port':0,'public':8000}]," NET PORTS(
         "{'containerPort':80},{'containerPort':81,'hostPort':0}") "}");
     world_put("{'id':'/bridge','networks':[{'mode':'container/bridge'}]," PORTS("") "}");
+    world_put(
+        "{'id':'/old/redis','networks':[{'mode':'container/bridge'}],'labels':{"
+        "'MUSTER_PORT_VARIABLES':'false','MUSTER_COMPOSE_HOST_PORTS':',tcp-80,'}," PORTS(
+            "{'name':'tcp-6379','containerPort':6379,'hostPort':0},"
+            "{'name':'tcp-80','containerPort':80,'hostPort':0}") "}");
     world_put("{'id':'/host'}");
     world_put("{'id':'/hidden'}");
     run(0);

@@ -6,6 +6,7 @@
 #include "../doors.h"
 #include "apps/app_network.h"
 #include "apps/app_ports.h"
+#include "apps/compose/host_ports.h"
 #include "base/parse.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
@@ -246,7 +247,7 @@ static bool is_exposed(const struct question *q)
     return is;
 }
 
-static bool has_host_port(const struct question *q)
+static bool has_host_port(const struct question *q, bool is_filtered)
 {
     const struct mu_app *def = q->to.def;
     bool has = def->network_mode == MU_APP_NET_HOST;
@@ -254,20 +255,27 @@ static bool has_host_port(const struct question *q)
         const struct mu_app_port_mapping *m = &def->mappings[i];
         bool fits = (m->host_port == q->port || m->container_port == q->port) &&
                     (q->is_udp ? svl_port_has_udp(def, i) : plug_port_at(def, i).has_tcp);
-        has |= m->has_host_port && (q->port == 0 || fits);
+        has |= m->has_host_port && (q->port == 0 || fits) &&
+               plug_is_private_mapping(def, m) == is_filtered;
     }
     return has;
 }
 
 static struct verdict judge_outside(const struct question *q, struct mu_buf *text)
 {
-    const char *way = is_exposed(q)      ? "through the gateways"
-                      : has_host_port(q) ? "at ports of its hosts"
-                                         : NULL;
+    const char *way = is_exposed(q)             ? "through the gateways"
+                      : has_host_port(q, false) ? "at ports of its hosts"
+                                                : NULL;
     if (way != NULL) {
         (void)mu_buf_printf(
             text, "Machines outside the cluster reach %s %s, as its definition asks.",
             q->to.id, way);
+    } else if (has_host_port(q, true)) {
+        (void)mu_buf_printf(text,
+                            "%s does not publish %s, so its hosts filter connections "
+                            "from outside the cluster. 'muster status' names a host that "
+                            "cannot. To publish a port, add it to 'ports'.",
+                            q->to.id, q->port != 0 ? "this port" : "a port");
     } else {
         (void)mu_buf_printf(
             text,

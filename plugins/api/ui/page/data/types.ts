@@ -1079,6 +1079,7 @@ export interface ServiceAddress {
   served: boolean; // Whether a connected host serves the address.
   gateway?: string; // Gateway host of a public port.
   url?: string; // The address as a URL.
+  redirect_to?: string; // For a domain in `redirectFrom`: the domain that it redirects to.
   text: string; // The address for display.
 }
 
@@ -1643,7 +1644,7 @@ export interface ReleaseRequest {
     })[]; // Texts and stored secrets, which the leader joins.
   }>; // Up to 1,000 values by name. Each is a string, `{"base64": STRING}`, or `{"parts": ["text", {"secret": NAME}]}`, which the leader joins from stored secrets that you may use.
   jobGroups?: string[]; // Further groups whose other jobs `prune` deletes.
-  keep?: string[]; // The paths of apps and jobs that are neither pruned nor listed.
+  keep?: string[]; // The paths of apps and jobs that are neither pruned nor listed. `/shop/*/` stands for the subgroups of `/shop`.
   again?: string[]; // Apps and jobs that run again.
   digests?: Record<string, string | null>; // Image digests by service ID, as for `/muster/apply`.
   commit?: string; // The git commit.
