@@ -1,5 +1,6 @@
 /* The ESLint configuration for the web page. The script `run` copies this file into the
  * folder where npm has installed the packages that are imported below. */
+import { defineConfig } from "eslint/config";
 import hooks from "eslint-plugin-react-hooks";
 import tseslint from "typescript-eslint";
 
@@ -14,10 +15,15 @@ const searches = [
   `SwitchCase > Literal.test[value=${TWO_WORDS}]`,
 ].map((selector) => ({ selector, message: "Read a member, not a sentence. Words that have no field belong in text/wording.ts." }));
 
-export default tseslint.config(...tseslint.configs.recommendedTypeChecked, {
+export default defineConfig(tseslint.configs.recommendedTypeChecked, hooks.configs.flat.recommended, {
   languageOptions: { parserOptions: { project: process.env.TS_PROJECT } },
-  plugins: { "react-hooks": hooks },
-  rules: { ...hooks.configs.recommended.rules, "react-hooks/exhaustive-deps": "error" },
+  rules: {
+    "react-hooks/exhaustive-deps": "error",
+    /* Components read the clock while they render. That is safe, because the build does not use React Compiler, which would cache the value. */
+    "react-hooks/purity": "off",
+    /* Effects reset a component's state when its subject changes. That costs only one more render. */
+    "react-hooks/set-state-in-effect": "off",
+  },
 }, {
   ignores: ["text/wording.ts", "text/commands.ts"],
   rules: { "no-restricted-syntax": ["error", ...searches] },

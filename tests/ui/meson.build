@@ -1,4 +1,4 @@
-# npm installs the tools. Without npm, the tests are skipped.
+# npm installs the tools. Without Node.js 26 and npm, the tests are skipped.
 if has_ui
     ui_tests = find_program('run')
     # page_lint mostly waits for npm. It is in the suite 'tidy', so that it does not delay the integration tests.
