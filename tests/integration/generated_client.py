@@ -10,7 +10,8 @@ from access import files, signed_in
 from cluster import Cluster, check, wait
 
 TOOLS = pathlib.Path(cluster.MUSTER).resolve().parent / "openapi-tools"
-PACKAGES = ["@hey-api/openapi-ts@0.99.0", "@seriousme/openapi-schema-validator@2.11.0", "typescript@5.9.3"]
+# TypeScript stays at 6.0, because openapi-ts calls a compiler API that TypeScript 7 lacks.
+PACKAGES = ["@hey-api/openapi-ts@0.99.0", "@seriousme/openapi-schema-validator@2.12.0", "typescript@6.0.3"]
 
 
 def output(folder, *command):
