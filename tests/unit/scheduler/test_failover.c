@@ -763,7 +763,8 @@ static void deployment_reports_that_its_launch_waits_for_the_registry(void **sta
     world_put(&w, version("/a", 5, "v1"));
     world_run(&w);
     world_advance(&w, 7000);
-    const char *text = view_deployment(&w).waiting_for;
+    const struct deployment_view view = view_deployment(&w);
+    const char *text = view.waiting_for;
     if (strstr(text, "the state store has not responded for 7 s: 1 of 3 answer") ==
         NULL) {
         fail_msg("%s", text);

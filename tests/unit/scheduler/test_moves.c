@@ -102,7 +102,8 @@ static void a_drain_kills_no_instance_while_its_replacement_fits_on_no_agent(voi
         world_advance(&w, 10 * MINUTE_MS);
         assert_int_equal(count_on(&w, 0), t[i].instances);
         assert_int_equal(w.kills, 0);
-        const char *text = view_task(&w, fake_nth(&w, "/a", 0)).waiting_for;
+        const struct task_view view = view_task(&w, fake_nth(&w, "/a", 0));
+        const char *text = view.waiting_for;
         assert_non_null(strstr(text, "its replacement on another host: cpus"));
         /* Now agent 1 has enough resources. */
         mu_resources_release(&w.agents[1].total);

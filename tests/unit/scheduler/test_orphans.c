@@ -723,7 +723,8 @@ static void a_volume_that_was_deleted_since_the_copy_asks_for_a_decision(void **
     put_ok(&w, resident_app(0));
     world_put(&w, resident_app(1));
     assert_untouched(&w);
-    const char *why = view_queue(&w, "/db").waiting_for;
+    const struct queue_view view = view_queue(&w, "/db");
+    const char *why = view.waiting_for;
     assert_non_null(strstr(why, "'muster volume restore /db'"));
     const char *named = strstr(why, "delete db.");
     assert_non_null(named);

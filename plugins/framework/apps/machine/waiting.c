@@ -326,7 +326,8 @@ put_lender(const struct scheduler *s, const struct mu_app *def, struct mu_buf *o
         return false;
     }
     for (size_t i = 0; i < def->borrows.count; i++) {
-        const char *id = plug_borrow_at(def, i).lender;
+        const struct plug_borrow borrow = plug_borrow_at(def, i);
+        const char *id = borrow.lender;
         const struct sched_app *lender = app_get(s, id);
         const char *refusal = lender != NULL ? needs_refusal(&lender->launch) : "";
         if (refusal[0] != '\0' && homes_first(s, id) == NULL) {
