@@ -2,9 +2,13 @@ project('muster', 'c',
     version: '0.7.0',
     license: 'Apache-2.0',
     meson_version: '>= 1.0.0',
-    default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false', 'b_pie=true'])
+    default_options: ['warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false', 'b_pie=true'])
 
 cc = meson.get_compiler('c')
+if (cc.get_id() == 'gcc' and cc.version().version_compare('< 16')) or not cc.has_argument('-std=c23')
+    error('Muster needs GCC 16, or a clang that knows C23. Name such a compiler in CC, such as CC=clang-22')
+endif
+add_project_arguments('-std=c23', language: 'c') # the option c_std takes this value only from Meson 1.4 on
 fs = import('fs')
 is_macos = host_machine.system() == 'darwin'
 if is_macos and not get_option('client_only')
@@ -45,7 +49,8 @@ warnings = [
 if cc.get_id() == 'gcc'
     warnings += ['-Wlogical-op', '-Wduplicated-cond', '-Wduplicated-branches', '-Wjump-misses-init']
 else
-    warnings += ['-Wcomma', '-Wconditional-uninitialized', '-Wmissing-variable-declarations']
+    # Anonymous enums are our integer constants.
+    warnings += ['-Wno-enum-float-conversion', '-Wcomma', '-Wconditional-uninitialized', '-Wmissing-variable-declarations']
 endif
 # One question to the compiler is usually enough.
 add_project_arguments(cc.has_multi_arguments(warnings) ? warnings : cc.get_supported_arguments(warnings), language: 'c')
@@ -59,7 +64,7 @@ if get_option('optimization') not in ['0', 'g'] and get_option('b_sanitize') == 
 endif
 sanitizing = get_option('b_sanitize') != 'none'
 if sanitizing
-    add_project_arguments('-DMU_SANITIZING', language: 'c') # clang 14 has no macro of its own for that
+    add_project_arguments('-DMU_SANITIZING', language: 'c') # the compilers have no common macro for that
 endif
 sanitizer_hooks = get_option('b_sanitize').contains('address') ? files('lib/system/sanitizer_hooks.c') : [] # for each program
 if get_option('fuzz')

@@ -171,7 +171,7 @@ static int parse_piece(char *text,
     char any[] = "*";
     mu_auto_free char *role = mu_xstrdup(default_role != NULL ? default_role : any);
     /* split_piece() replaces the role if the text has one. */
-    struct piece p = {.role = role};
+    struct piece p = {.role = role, .value = text};
     int status = split_piece(text, &p, err);
     if (status < 0) {
         return status;

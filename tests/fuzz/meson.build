@@ -1,4 +1,4 @@
-# libFuzzer targets, with clang: CC=clang meson setup build-fuzz -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
+# libFuzzer targets, with clang: CC=clang-22 meson setup build-fuzz -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
 # Each target is built from fuzz_<name>.c. `meson test -C build-fuzz --suite fuzz` runs each target for 10 s.
 # A target starts with the inputs in corpus/<name>/, if that folder exists, and writes new inputs to the build directory.
 if get_option('fuzz')

@@ -51,7 +51,7 @@ if shellcheck.found()
     test('shell', shellcheck, suite: ['lint', 'tools'], timeout: 120, workdir: test_source_root,
         args: ['--severity=warning', '.ci/run', 'cli/ssh/steps.sh', 'core/include/muster/locked/build-id.sh', 'plugins/api/ui/build-page.sh', 'tests/ui/run', 'scripts/bench', 'scripts/debian/muster-slice-generator', 'scripts/debian/preinst', 'scripts/debian/postinst', 'scripts/debian/prerm', 'scripts/debian/postrm', 'scripts/debian/start', 'scripts/debian/zookeeper',
             'tests/integration/systemctl', 'scripts/ha-demo', 'scripts/install-packages', 'scripts/package', 'scripts/quickstart',
-            'docs/examples/postgres17/pgbackrest-push.sh', 'scripts/build-name', 'scripts/container/choose', 'scripts/container/entrypoint', 'scripts/container/run', 'scripts/image', 'scripts/release',
+            'docs/examples/postgres17/pgbackrest-push.sh', 'scripts/build-name', 'scripts/compiler', 'scripts/container/choose', 'scripts/container/entrypoint', 'scripts/container/run', 'scripts/image', 'scripts/release',
             'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh', 'tests/package/inside',
             'tests/runner/tiers', 'tests/runner/timed', 'tests/runner/without-reports', 'tests/integration/cheaper/containerd', 'tests/integration/cheaper/restic'])
 endif

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Run clang-tidy with the checks of .clang-tidy. Prints its findings; exit 1 if there are any, 77 if clang-tidy 14 is missing.
+"""Run clang-tidy with the checks of .clang-tidy. Prints its findings; exit 1 if there are any, 77 if clang-tidy 22 is missing.
 
 Usage: tidy.py BUILD_DIR              all files of the product, as CI does
        tidy.py BUILD_DIR --changed    the files that differ from the last commit
@@ -68,9 +68,9 @@ def changed():
 def main(words):
     if not words:
         sys.exit(__doc__)
-    tool = shutil.which("clang-tidy-14")
+    tool = shutil.which("clang-tidy-22")
     if tool is None:
-        print("clang-tidy 14 is not installed")
+        print("clang-tidy 22 is not installed")
         return 77
     known = commands(pathlib.Path(words[0]))
     options = [] if words[1:] else WITHOUT_ANALYSER

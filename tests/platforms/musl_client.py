@@ -42,7 +42,7 @@ def build_client(work):
     for path in prefix.glob("lib/pkgconfig/*.pc"):
         path.write_text(path.read_text().replace("=/usr", f"={prefix}"))
     (prefix / "lib/pkgconfig/openssl.pc").write_text(f"Name: OpenSSL\nDescription: only its headers\nVersion: 3.0.0\nCflags: -I{prefix}/include\n")
-    env = {"PATH": os.environ["PATH"], "CC": "musl-gcc", "PKG_CONFIG_LIBDIR": str(prefix / "lib/pkgconfig")}
+    env = {"PATH": os.environ["PATH"], "CC": "musl-gcc", "REALGCC": "gcc", "PKG_CONFIG_LIBDIR": str(prefix / "lib/pkgconfig")}
     machines.call("meson", "setup", work / "build", machines.ROOT, "-Dclient_only=true", "-Doptimization=0", "-Ddebug=false", env=env)
     machines.call("ninja", "-C", work / "build", env=env)
     return work / "build/muster"

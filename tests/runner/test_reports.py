@@ -24,7 +24,7 @@ class Reports(unittest.TestCase):
     def test_each_kind_of_report_fails_the_test(self):
         with tempfile.TemporaryDirectory() as folder:
             pathlib.Path(folder).chmod(0o755)
-            subprocess.run(["clang", "-fsanitize=address,undefined", "-o", f"{folder}/faulty", HERE / "../../lib/system/sanitizer_hooks.c", "-xc", "-"],
+            subprocess.run(["clang-22", "-fsanitize=address,undefined", "-o", f"{folder}/faulty", HERE / "../../lib/system/sanitizer_hooks.c", "-xc", "-"],
                            input=FAULTY, text=True, check=True)
             for fault, own_status, status, text in (("freed", 0, 1, "heap-use-after-free"), ("overflow", 0, 1, "signed integer overflow"),
                                                     ("leak", 0, 1, "detected memory leaks"), ("none", 0, 0, ""), ("none", 77, 77, "")):

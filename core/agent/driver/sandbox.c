@@ -119,7 +119,8 @@ static int give_volumes(const struct sandbox_job *p,
 }
 
 /* If this fails, the task's launch reports the directory that it cannot enter. */
-static void admit_user(const struct sandbox_job *p, const char *above_sandbox, uid_t uid)
+__attribute__((noinline)) static void
+admit_user(const struct sandbox_job *p, const char *above_sandbox, uid_t uid)
 {
     (void)plug_private_dir_admit(above_sandbox, uid);
     struct mu_strings dirs = {0};

@@ -44,9 +44,8 @@ static void snapshot_update(const struct task *t,
     cb(arg, &r);
 }
 
-static void snapshot_task(const struct task *t,
-                          void (*cb)(void *arg, const struct agent_record *r),
-                          void *arg)
+__attribute__((noinline)) static void snapshot_task(
+    const struct task *t, void (*cb)(void *arg, const struct agent_record *r), void *arg)
 {
     struct agent_record r = {
         .type = AGENT_REC_TASK,

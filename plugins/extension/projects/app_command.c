@@ -75,10 +75,11 @@ void prj_app_command_fill(const struct prj_project *j,
     *out = (struct prj_app_command){.replaces = replaces};
     for (size_t i = 0; i < plan->apps.count; i++) {
         const struct prj_app_step *s = &plan->apps.v[i];
-        prj_expect_version(&out->expected, prj_app_step_id(s),
+        const char *id = prj_app_step_id(s);
+        prj_expect_version(&out->expected, id,
                            s->before != NULL ? s->before->version_ms : 0);
         if (s->after == NULL) {
-            mu_strings_add(&out->ids, prj_app_step_id(s));
+            mu_strings_add(&out->ids, id);
             continue;
         }
         struct mu_app *app = mu_app_clone(s->after);

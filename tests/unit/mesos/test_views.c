@@ -36,7 +36,8 @@ static void parse(struct mu_resources *out, const char *text)
     assert_int_equal(mu_resources_parse(text, "*", out, NULL), 0);
 }
 
-static void add_task(struct cluster *c, size_t i, const char *id, uint32_t state)
+__attribute__((noinline)) static void
+add_task(struct cluster *c, size_t i, const char *id, uint32_t state)
 {
     struct mu_task_info *t = c->infos[i] = mu_task_info_create();
     (void)snprintf(t->id.s, sizeof(t->id.s), "%s", id);

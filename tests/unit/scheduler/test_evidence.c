@@ -91,7 +91,7 @@ static void a_verdict_fails_a_release_but_not_its_rollback(void **state)
 {
     (void)state;
     for (int pauses = 0; pauses < 2; pauses++) {
-        struct world w;
+        static struct world w; /* too large for this frame */
         open_with_old(&w);
         deploy(&w, pauses ? pausing(version("/a", "new", 1)) : version("/a", "new", 1));
         w.kill_takes_ms = 1000;

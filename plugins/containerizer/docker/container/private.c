@@ -121,10 +121,14 @@ void dkr_private_take_bodies(struct dkr_container *c,
 /* One launch at a time checks and changes the engine's network. The engine refuses a
  * second create call with "Pool overlaps" long before it shows the first one's network.
  */
+static bool is_network_turn(const struct dkr_private *p)
+{
+    return p->step == PRIVATE_LOOK || p->step == PRIVATE_CHANGE;
+}
+
 static bool has_network_turn(const struct dkr_container *c)
 {
-    const struct dkr_private *p = c->private_net;
-    return p != NULL && (p->step == PRIVATE_LOOK || p->step == PRIVATE_CHANGE);
+    return c->private_net != NULL && is_network_turn(c->private_net);
 }
 
 static void look_for_network(void *arg);
@@ -144,7 +148,7 @@ static void await_network_turn(struct dkr_container *c)
 /* End the step of c. If c had the turn, a waiting launch gets it. */
 static void become_idle(struct dkr_container *c)
 {
-    bool had_turn = has_network_turn(c);
+    bool had_turn = is_network_turn(c->private_net);
     c->private_net->step = PRIVATE_IDLE;
     struct dkr_container *oldest = NULL;
     for (struct dkr_container *o = c->in->containers; had_turn && o != NULL;

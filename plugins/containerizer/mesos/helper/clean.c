@@ -141,7 +141,7 @@ static bool supervisor_stays(const struct clean *c)
     return false;
 }
 
-static int clean_up(struct clean *c)
+__attribute__((noinline)) static int clean_up(struct clean *c)
 {
     bool is_forced = (c->ask.flags & NAT_FORCE) != 0;
     if (!is_forced && supervisor_stays(c)) {
