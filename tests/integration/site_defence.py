@@ -74,7 +74,7 @@ def settings_change_without_a_restart(shop):
     before = shop.containers()
     example, = re.findall(r"```yaml\n(.*?)```", GUIDE, re.S)
     override = shop.site.project / "compose.override.yaml"
-    override.write_text(example.replace("expose:", "expose: !override"))
+    override.write_text(example.replace("expose:", "expose: !override").replace("    build: .\n", ""))
     check("requestsPerMinute" in shop.muster("compose diff", None).stdout, "the diff shows the change")
     shop.muster("compose up --wait --yes")
     shop.muster("compose diff")
