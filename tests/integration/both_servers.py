@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sysconfig
 
 from both_kit import KINDS, output, owned
 from cluster import check, connect, request, wait
@@ -31,7 +32,9 @@ def files(*paths, below="/"):
 
 
 def libraries(*programs):
-    return files(*sorted(set(re.findall(r"(?:=> |\t)(/(?:usr/)?lib\S+) \(", run("ldd", *programs)))))
+    """The system's own copies. A compiler may have installed others, in a directory that an image does not search."""
+    listed = run("env", f"LD_LIBRARY_PATH=/lib/{sysconfig.get_config_var('MULTIARCH')}", "ldd", *programs)
+    return files(*sorted(set(re.findall(r"(?:=> |\t)(/(?:usr/)?lib\S+) \(", listed))))
 
 
 def system(user, uid):
