@@ -36,8 +36,7 @@ static void parse(struct mu_resources *out, const char *text)
     assert_int_equal(mu_resources_parse(text, "*", out, NULL), 0);
 }
 
-__attribute__((noinline)) static void
-add_task(struct cluster *c, size_t i, const char *id, uint32_t state)
+static void add_task(struct cluster *c, size_t i, const char *id, uint32_t state)
 {
     struct mu_task_info *t = c->infos[i] = mu_task_info_create();
     (void)snprintf(t->id.s, sizeof(t->id.s), "%s", id);
@@ -95,7 +94,8 @@ static void open_cluster(struct cluster *c)
 {
     static const char *const roles[] = {"eng"};
     static const char *const capabilities[] = {"MULTI_ROLE"};
-    *c = (struct cluster){.w = world_open(MU_ROLE_MASTER)};
+    memset(c, 0, sizeof(*c)); /* a compound literal would be too large for the stack */
+    c->w = world_open(MU_ROLE_MASTER);
     c->w->master = (struct mu_master_row){.id = "m", .hostname = "us", .leading = true};
     parse(&c->total, "cpus:8;mem:4096;disk:100;ports:[1-2]");
     assert_int_equal(mu_resources_add_scalar(&c->total, "disk",
