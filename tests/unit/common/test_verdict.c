@@ -33,8 +33,10 @@ find_interface(const struct mu_host *h, const char *name, void **out_instance)
     return &calls;
 }
 
-static bool
-may(const struct mu_host *h, const char *principal, uint32_t action, const char *object)
+static bool may(const struct mu_host *h,
+                const char *principal,
+                enum mu_action action,
+                const char *object)
 {
     (void)h, (void)principal, (void)action, (void)object;
     return world.may_change;
