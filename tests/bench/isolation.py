@@ -75,14 +75,16 @@ def measure(table, c, log, quick):
         def figures():
             return *update_cost(c, log, 3 if quick else 7), *throughput(pairs, 1 if quick else 5)
         one = figures()
-        deploy(c, [service(f"/p{n}/{name}", (n + k) % 3) for n in range(1, PROJECTS) for k, name in enumerate(("web", "db"))])
+        listens = {"cmd": f"exec busybox httpd -f -p {IPERF_PORT}"}  # an agent would keep probing a port that never opens
+        deploy(c, [{**service(f"/p{n}/{name}", (n + k) % 3), **listens} for n in range(1, PROJECTS) for k, name in enumerate(("web", "db"))])
         many = figures()
     finally:
         for server in servers:
             server.kill()
             server.wait()
-    sizes, drift = f"1 / {PROJECTS} projects", f"two namespaces without Muster: {100 * many[4] / one[4]:.0f} %"
+    sizes, drift = f"1 / {PROJECTS} projects", many[4] / one[4]
     table.row(f"elements that a deploy writes, {sizes}", f"{one[0]:.0f} / {many[0]:.0f}", "the same", "on all hosts")
     table.row(f"time of one update, {sizes}", f"{one[1]:.1f} / {many[1]:.1f} ms, {many[1] / one[1]:.2f} x", "the same", "one run of nft")
     for n, where in (2, "on one host"), (3, "between hosts"):
-        table.row(f"throughput {where}, {sizes}", f"{one[n]:.2f} / {many[n]:.2f} Gbit/s, {100 * many[n] / one[n]:.0f} %", "> 95 %", drift)
+        table.row(f"throughput {where}, {sizes}", f"{one[n]:.2f} / {many[n]:.2f} Gbit/s, {100 * many[n] / one[n] / drift:.0f} %", "> 95 %",
+                  f"divided by the drift of two namespaces without Muster, {100 * drift:.0f} %")
