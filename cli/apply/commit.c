@@ -1,7 +1,6 @@
 /* See commit.h. */
 #include "cli/apply/commit.h"
 
-#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -29,15 +28,17 @@ static char *ask_git_for_line(const struct cli_session *s, const char *const *ar
     }
     struct stat st;
     mu_auto_free char *path = mu_xstrdup(source != NULL ? source : ".");
+    bool is_directory = stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+    char *slash = strrchr(path, '/');
+    if (!is_directory && slash != NULL) {
+        slash[1] = '\0';
+    }
     MU_AUTO_BUF(text, GIT_OUTPUT_MAX);
-    struct program_call call = {
-        .argv = argv,
-        .dir = stat(path, &st) == 0 && S_ISDIR(st.st_mode)
-                   ? path
-                   : dirname(path), /* NOLINT(concurrency-mt-unsafe) */
-        .output = &text,
-        .line = skip_git_line,
-        .limit_ms = GIT_LIMIT_MS};
+    struct program_call call = {.argv = argv,
+                                .dir = is_directory || slash != NULL ? path : ".",
+                                .output = &text,
+                                .line = skip_git_line,
+                                .limit_ms = GIT_LIMIT_MS};
     if (program_call(&call) != 0 || text.len == 0) {
         return NULL;
     }

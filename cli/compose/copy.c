@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -32,6 +31,17 @@ struct spot {
     const char *folder, *name;
     struct vf_entry entry;
 };
+
+/* As basename() of POSIX, which musl before 1.2.5 cannot declare in C23. */
+static const char *last_name_of(char *path)
+{
+    for (size_t len = strlen(path); len > 1 && path[len - 1] == '/'; len--) {
+        path[len - 1] = '\0';
+    }
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL && slash[1] != '\0' ? slash + 1 : path;
+    return name[0] != '\0' ? name : ".";
+}
 
 static bool is_absent(const struct spot *at)
 {
@@ -209,8 +219,7 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         return CLI_NOT_FOUND;
     }
     /* "FOLDER/." means its content. */
-    const char *name = basename(
-        mu_arena_strdup(&c->to.arena, source)); /* NOLINT(concurrency-mt-unsafe) */
+    const char *name = last_name_of(mu_arena_strdup(&c->to.arena, source));
     bool is_content = strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || name[0] == '/';
     bool is_folder = from.entry.kind == VF_DIRECTORY;
     if (to.entry.kind == VF_DIRECTORY && !is_content) {
@@ -294,8 +303,7 @@ static int copy_with_archive(struct verb *v, struct copy_wish w)
                   mu_strerror(-errno));
         return CLI_FAILED;
     }
-    const char *name =
-        basename(mu_arena_strdup(arena, w.inner)); /* NOLINT(concurrency-mt-unsafe) */
+    const char *name = last_name_of(mu_arena_strdup(arena, w.inner));
     name = strcmp(name, "..") == 0 || name[0] == '/' ? "." : name;
     const char *folder = mu_arena_printf(arena, "%s/files", top);
     if (w.is_inward || strcmp(name, ".") != 0) {

@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import sys
+import sysconfig
 import tempfile
 
 from platform_kit import cached_folder, machines, own_apt
@@ -39,6 +40,8 @@ def build_client(work):
     prefix = shutil.copytree(libraries() / "usr", work / "usr", symlinks=True)
     for headers in pathlib.Path("/usr/include/openssl"), *pathlib.Path("/usr/include").glob("*-linux-gnu/openssl"):
         shutil.copytree(headers, prefix / "include/openssl", dirs_exist_ok=True)
+    for headers in *map(pathlib.Path("/usr/include").joinpath, ("linux", "asm-generic")), pathlib.Path(f"/usr/include/{sysconfig.get_config_var('MULTIARCH')}/asm"):
+        (prefix / "include" / headers.name).symlink_to(headers)  # the kernel's, which musl-gcc does not search
     for path in prefix.glob("lib/pkgconfig/*.pc"):
         path.write_text(path.read_text().replace("=/usr", f"={prefix}"))
     (prefix / "lib/pkgconfig/openssl.pc").write_text(f"Name: OpenSSL\nDescription: only its headers\nVersion: 3.0.0\nCflags: -I{prefix}/include\n")
