@@ -2,6 +2,7 @@
 #include "cli/compose/import.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
