@@ -85,6 +85,7 @@ static void use_given_token(struct cli_profile *p, const char *token, const char
     cli_addresses_release(&given);
 }
 
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 int cli_connect(struct cli_session *s, const char *url, const char *ca)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */

@@ -166,6 +166,7 @@ static const struct cmp_app *find_dumper(const struct cmp_apps *all,
 }
 
 /* Leaves `owner` NULL if the store goes to a holder. */
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
     const json_t *keeper = cmp_store_keeper(all, store->name, store->users);

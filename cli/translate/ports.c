@@ -378,6 +378,7 @@ static bool follows(const char *text, const char *word, const char *before)
 }
 
 /* Find NAME:PORT, and names in URLs. */
+/* NOLINTBEGIN(readability-function-cognitive-complexity): slightly over the limit */
 static void
 search_text(struct mention_search *m, const struct cmp_node *at, const char *text)
 {
@@ -398,6 +399,7 @@ search_text(struct mention_search *m, const struct cmp_node *at, const char *tex
         }
     }
 }
+/* NOLINTEND(readability-function-cognitive-complexity) */
 
 /* Find DB_HOST=db, and the DB_PORT that belongs to it. */
 static void search_variable(struct mention_search *m, const struct cmp_node *variable)

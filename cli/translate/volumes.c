@@ -181,6 +181,7 @@ static void bind_large_configs(struct cmp_apps *all, struct cmp_app *a)
     }
 }
 
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *given)
 {
     struct cmp_node *wish = read_wish(all->r, given),

@@ -154,6 +154,7 @@ static uint64_t pause_after(const struct fixed_masters *f, int status, uint64_t 
     return ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS;
 }
 
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static void on_answer(void *arg, int status, const char *text)
 {
     struct fixed_masters *f = arg;

@@ -46,6 +46,7 @@ static json_t *visible_apps(const struct certificates *c,
 }
 
 /* Return NULL if the name is hidden, or if there is nothing to say. */
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static json_t *row_of(const struct certificates *c,
                       const struct crt_name *n,
                       const char *principal,

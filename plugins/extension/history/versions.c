@@ -178,6 +178,7 @@ static void record_outcome(struct hst *h, const struct version *v, int64_t ended
 }
 
 /* Returns false if the time was not enough for all versions. */
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static bool record_versions(struct hst *h, const char *id, bool is_live)
 {
     struct versions all = {0};

@@ -444,6 +444,7 @@ static void serve_door(struct hap_model *m,
     }
 }
 
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static void claim_doors(struct hap_model *m,
                         struct hap_service *s,
                         const struct svc_service *given,

@@ -75,6 +75,7 @@ static bool must_return(const struct bk_machine *m, const struct bk_view *v)
            (v->failed_launches > 0 && !v->is_launching && waited_ms > BK_RELAUNCH_MS);
 }
 
+/* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static enum bk_fault find_fault(const struct bk_machine *m, const struct bk_view *v)
 {
     enum bk_action at = *m->at;
