@@ -6,7 +6,7 @@ project('muster', 'c',
 
 cc = meson.get_compiler('c')
 if (cc.get_id() == 'gcc' and cc.version().version_compare('< 16')) or not cc.has_argument('-std=c23')
-    error('Muster needs GCC 16, or a clang that knows C23. Name such a compiler in CC, such as CC=clang-22')
+    error('Muster needs GCC 16, or a clang that knows C23. Remove the build directory, and name such a compiler in CC, as in CC=clang-22')
 endif
 add_project_arguments('-std=c23', language: 'c') # the option c_std takes this value only from Meson 1.4 on
 fs = import('fs')
