@@ -3,6 +3,7 @@
 
     native.py                           open each stored part with the current build
     native.py --make MUSTER DIRECTORY   write the part with that binary"""
+import datetime
 import json
 import os
 import pathlib
@@ -50,6 +51,17 @@ class Site(projects.Site):
             wait(lambda: call(*fetch) == text, f"a visitor gets '{text}'", every=0.3)
         wait(lambda: [task["state"] for task in self.get("/v2/tasks")["tasks"]] == ["TASK_RUNNING"], "one task runs", every=0.3)
 
+    def wait_caught_up(self):
+        """The master makes up for the nightly backups and the weekly test restores that have become due since the set was made. Each backup stops the service."""
+        def is_idle():
+            now, backups = datetime.datetime.now(datetime.UTC), self.get("/muster/backups")
+            day = now - datetime.timedelta(hours=5)
+            sunday = (day - datetime.timedelta(days=day.isoweekday() % 7)).replace(hour=5, minute=0, second=0, microsecond=0)
+            time = datetime.datetime.fromisoformat
+            return (backups["instances"] and all(time(row["next"]) > now and time(row["trial"]["time"]) >= sunday for row in backups["instances"])
+                    and all(row["state"] == "done" for row in backups["operations"]))
+        wait(is_idle, "the overdue backups and test restores have succeeded", 300, every=0.3)
+
     def read(self):
         """The responses that depend on stored data alone."""
         return {"releases": self.get("/muster/projects/shop?releases=true")["releases"],
@@ -93,6 +105,7 @@ def open_part(part):
         wrong = list(differences(json.loads((part / "answers.json").read_text()), s.read()))
         check(not wrong, "the master reports all data of answers.json unchanged", *wrong[:20])
         s.start("agent")
+        s.wait_caught_up()
         s.wait_served(page="second", notes="edited", picture="uploaded")
         found = s.inside("echo $WORD; cat /link /upper /orders/table")
         check(found == ["pear", "lower", "stored", "unsaved"], "the container has its variable, both layers of the stored image, and its volume", found)
@@ -108,7 +121,7 @@ def open_part(part):
         check(s.inside("echo $WORD") == ["undeployed"], "a deploy takes the stored value")
 
         s.run("volume", "restore", "shop", "--backup=latest")
-        # The master catches up on the nightly backup, so the volume's latest one may be of this run.
+        # The volume's latest backup may be of this run.
         stored = json.loads(s.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][-1]
         s.run("volume", "restore", "shop/web", f"--backup={stored['id']}")
         s.wait_served(page="second", notes="edited", picture="uploaded")
