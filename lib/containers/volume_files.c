@@ -28,8 +28,9 @@ void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
     /* Version 0.4.0 reads only the first letter. */
     char options[8];
-    (void)snprintf(options, sizeof(options), " %s%s%s", e->is_in_place ? "i" : "",
-                   e->is_tracked ? "t" : "", e->is_seed ? "s" : "");
+    (void)snprintf(options, sizeof(options), " %s%s%s%s%s", e->is_in_place ? "i" : "",
+                   e->is_tracked ? "t" : "", e->is_seed ? "s" : "", e->is_open ? "w" : "",
+                   e->is_text ? "a" : "");
     (void)mu_buf_printf(
         out,
         "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
@@ -96,6 +97,8 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     e.is_in_place = options[0] == 'i';
     e.is_tracked = strchr(options, 't') != NULL;
     e.is_seed = strchr(options, 's') != NULL;
+    e.is_open = strchr(options, 'w') != NULL;
+    e.is_text = strchr(options, 'a') != NULL;
     *out = e;
     *io_at = at + len;
     return true;
@@ -244,8 +247,11 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
     return p->dir < 0 ? p->dir : 0;
 }
 
-static int
-vf_hash_file(const struct vf_place *p, int dir, const char *name, uint64_t *out)
+static int vf_hash_file(const struct vf_place *p,
+                        int dir,
+                        const char *name,
+                        struct vf_entry *io_entry,
+                        uint64_t *out)
 {
     enum { BLOCK = 1 << 16 };
     struct stat st;
@@ -253,7 +259,11 @@ vf_hash_file(const struct vf_place *p, int dir, const char *name, uint64_t *out)
     mu_auto_free char *block = mu_xalloc(BLOCK);
     ssize_t len = 0;
     *out = VF_FILE;
-    while (fd >= 0 && (len = read(fd, block, BLOCK)) > 0) {
+    io_entry->is_open = fd >= 0 && os_has_writer(fd);
+    io_entry->is_text = true;
+    for (bool is_first = true; fd >= 0 && (len = read(fd, block, BLOCK)) > 0;
+         is_first = false) {
+        io_entry->is_text &= !is_first || memchr(block, '\0', (size_t)len) == NULL;
         /* A file with terabytes of holes would keep all other users waiting for hours. */
         if (p->is_abandoned != NULL && atomic_load(p->is_abandoned)) {
             return -ECANCELED;
@@ -303,7 +313,7 @@ static int vf_look(const struct vf_place *p,
     } else if (!hashes) {
         return 0;
     } else {
-        rc = vf_hash_file(p, dir, name, &hash);
+        rc = vf_hash_file(p, dir, name, out, &hash);
     }
     (void)snprintf(out->hash, sizeof(out->hash), "%016" PRIx64, hash);
     return rc;

@@ -12,9 +12,11 @@
 #include <muster/buf.h>
 #include <muster/error.h>
 
+/* Begins the names of Muster's own files in the top directory. */
+#define VF_OWN ".muster-"
 /* Begins the name of a "part" in the top directory: a file that is being written, or a
  * directory whose content VF_SWAP takes. */
-#define VF_PART ".muster-part-"
+#define VF_PART VF_OWN "part-"
 /* Values of `hash` that are not the hash of a file or link. */
 #define VF_ABSENT "-"
 #define VF_BLOCKED "!" /* something above the path is not a directory */
@@ -54,16 +56,28 @@ struct vf_entry {
      * would otherwise go on writing to a file without a name. Version 0.3.0 ignores it.
      */
     bool is_in_place;
-    /* Only in the record of `apply`: git does not list the path. Version 0.3.0 would
+    /* Only in the record of `apply`: git does not track the path. Version 0.3.0 would
      * delete it. That version stops reading at such an entry, so these come last. */
     bool is_extra;
-    /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
-     * drop this mark when they rewrite the record. */
+    /* Only in that record: git tracked the path when it was sent, or `sendIgnored` listed
+     * it. Versions before 0.5.0 drop this mark when they rewrite the record. */
     bool is_tracked;
     /* Likewise: git ignored this file of a writable directory, or the service had it
      * before the project did. So no deploy or rollback deletes it. */
     bool is_seed;
+    /* Only in the response to VF_STAT with a hash: a process has the file open for
+     * writing, and the file's first 64 KiB have no NUL byte. */
+    bool is_open, is_text;
+    /* Never encoded: this local file is not the release's, and only fills a new volume.
+     */
+    bool is_fill;
 };
+
+/* Whether the hash is that of a file or a link. The other values have one character. */
+static inline bool vf_is_content(const char *hash)
+{
+    return hash[0] != '\0' && hash[1] != '\0';
+}
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);
 void vf_encode(const struct vf_entry *e, struct mu_buf *out);

@@ -107,6 +107,10 @@ static inline int os_unlink(int dir, const char *name);
 /* Reserve room on the disk, and keep the file's size. It may fail with EOPNOTSUPP. */
 static inline int os_reserve(int fd, off_t size);
 
+/* Whether a process has this file open for writing. `fd` must be read-only. Returns false
+ * where that is unknown: on macOS, on NFS, and for another user's file without root. */
+static inline bool os_has_writer(int fd);
+
 /* Copy up to len bytes from the offset *at, and advance it. Returns their number. */
 static inline ssize_t os_copy_bytes(int to, int from, off_t *at, size_t len);
 

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
+#include <sys/vfs.h>
 
 #define OS_CAN_BE_HOST true
 #define OS_CLOCK_WITH_SUSPEND CLOCK_BOOTTIME
@@ -101,6 +102,24 @@ static inline int os_unlink(int dir, const char *name)
 static inline int os_reserve(int fd, off_t size)
 {
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, size);
+}
+
+/* The kernel refuses a read lease while the file has a writer. If a writer arrives during
+ * the lease, the kernel sends a signal, and the default one would end this process. */
+static inline bool os_has_writer(int fd)
+{
+    enum : uint32_t { NFS_TYPE = 0x6969, SMB2_TYPE = 0xfe534d42, CIFS_TYPE = 0xff534d42 };
+    if (fcntl(fd, F_SETSIG, SIGURG) < 0) {
+        return false;
+    }
+    if (fcntl(fd, F_SETLEASE, F_RDLCK) == 0) {
+        (void)fcntl(fd, F_SETLEASE, F_UNLCK); /* or closing the file ends it */
+        return false;
+    }
+    /* Network file systems also refuse if their server has granted no lease. */
+    struct statfs fs;
+    return errno == EAGAIN && fstatfs(fd, &fs) == 0 && fs.f_type != NFS_TYPE &&
+           (uint32_t)fs.f_type != SMB2_TYPE && (uint32_t)fs.f_type != CIFS_TYPE;
 }
 
 static inline ssize_t os_copy_bytes(int to, int from, off_t *at, size_t len)

@@ -133,6 +133,12 @@ static inline int os_reserve(int fd, off_t size)
     return os_fail_with(EOPNOTSUPP);
 }
 
+static inline bool os_has_writer(int fd)
+{
+    (void)fd;
+    return false;
+}
+
 static inline ssize_t os_copy_bytes(int to, int from, off_t *at, size_t len)
 {
     char piece[4096];
