@@ -210,7 +210,7 @@ has_v1 = 'all' in chosen_plugins or 'api_mesos_v1' in chosen_plugins # the defau
 
 subdir('lib')
 subdir('core/include')
-mu_cli_parts = [mu_join, mu_backup, mu_system, json_texts, plug_images, plug_kit, plug_older_words, plug_settings, plug_tunnel, plug_volume_files]
+mu_cli_parts = [mu_join, mu_backup, mu_system, json_texts, plug_images, plug_kit, plug_merge, plug_older_words, plug_settings, plug_tunnel, plug_volume_files]
 subdir('cli')
 subdir('plugins')
 # The supervisor of native containers. It is installed beside the daemon.

@@ -96,13 +96,13 @@ static int shelve(struct fld_shelf *s,
             continue; /* neither the file nor the list is kept */
         }
         struct vf_entry now = fld_look(s->state.directory, e->path, false);
-        bytes += changes && fld_is_content(e->was) ? now.size : 0;
+        bytes += changes && vf_is_content(e->was) ? now.size : 0;
         if (bytes > FLD_VERSION_BYTES_MAX) {
             rc = mu_fail(err, -EFBIG, "they have more than 1 GiB");
             break;
         }
         now = changes ? fld_look(s->state.directory, e->path, true) : now;
-        if (changes && fld_is_content(e->was) && is_same_hash(now.hash, e->was)) {
+        if (changes && vf_is_content(e->was) && is_same_hash(now.hash, e->was)) {
             rc = fld_shelf_add_file(s, e->path, e->was, err);
         }
         MU_VEC_PUSH(&list, entry_to_keep(e, &now));
@@ -182,45 +182,32 @@ static void leave_alone(struct exchange *x, const char *path)
     }
 }
 
-/* Whether the path is as `apply` or an exchange has left it. Both remove a path before it
- * changes between a directory and a file. */
-static bool is_untouched(const struct vf_entry *sent, const char *now)
+/* `e` is the path's entry in the plan, which the merge has written. */
+static void
+plan_exchange_of(struct exchange *x, struct vf_entry *e, const struct merge_step *step)
 {
-    return is_same_hash(now, sent->hash) || is_same_hash(now, sent->was) ||
-           (is_same_hash(now, VF_ABSENT) &&
-            is_directory_hash(sent->hash) != is_directory_hash(sent->was));
-}
-
-/* `e` comes from the record, and becomes the entry of the plan. */
-static void plan_exchange_of(struct exchange *x, struct vf_entry *e)
-{
-    const struct vf_entry sent = *e;
+    const struct vf_entry sent = fld_list_get(&x->record, e->path);
     struct vf_entry goal = fld_list_get(&x->goal, e->path);
-    bool has_other_mode = goal.kind == VF_FILE && goal.offset != sent.offset;
-    if (is_same_hash(sent.hash, goal.was) && is_same_hash(sent.was, goal.was) &&
-        !has_other_mode) {
-        return;
-    }
-    const struct vf_entry found = fld_look(x->volume, e->path, true);
-    /* If the obstacle above the path stays, the move fails. */
-    const char *now = is_same_hash(found.hash, VF_BLOCKED) ? VF_ABSENT : found.hash;
-    bool is_there = is_same_hash(now, goal.hash);
-    vf_set_hash(e->was, is_same_hash(now, sent.hash) ? sent.hash : sent.was);
-    vf_set_hash(e->hash, goal.was);
-    if (is_there && !has_other_mode) {
-        return;
-    }
-    if (sent.is_seed && is_same_hash(goal.hash, VF_ABSENT)) {
-        vf_set_hash(e->hash, e->was);
-    } else if (!is_untouched(&sent, now)) {
-        leave_alone(x, e->path);
-    } else if (!is_there && fld_is_content(goal.hash) &&
-               !fld_shelf_has(x->shelf, goal.hash)) {
+    bool writes = step->outcome == MERGE_WRITE;
+    if (writes ? vf_is_content(goal.hash) && !fld_shelf_has(x->shelf, goal.hash)
+               : step->outcome != MERGE_NOTHING) {
         /* The file stays the project's, so that the next `apply` may replace it. */
         vf_set_hash(e->hash, e->was);
         leave_alone(x, e->path);
-    } else {
-        vf_set_hash(goal.was, now);
+        return;
+    }
+    if (is_same_hash(e->hash, goal.hash)) {
+        vf_set_hash(e->hash, goal.was); /* see entry_to_keep() */
+    }
+    if (!writes && (goal.kind != VF_FILE || goal.offset == sent.offset)) {
+        return;
+    }
+    const struct vf_entry found =
+        writes ? *step->found : fld_look(x->volume, e->path, true);
+    if (writes || is_same_hash(found.hash, goal.hash)) {
+        /* The merge has seen to it that the obstacle above a blocked path goes. */
+        vf_set_hash(goal.was,
+                    is_same_hash(found.hash, VF_BLOCKED) ? VF_ABSENT : found.hash);
         goal.is_in_place = sent.is_in_place;
         MU_VEC_PUSH(&x->moves, goal);
     }
@@ -246,8 +233,19 @@ static void plan_exchange(struct exchange *x)
     fld_list_sort(&x->plan);
     forget_left(&x->shelf->state);
     for (size_t i = 0; i < x->plan.count; i++) {
-        plan_exchange_of(x, &x->plan.v[i]);
+        struct vf_entry *e = &x->plan.v[i];
+        const struct vf_entry goal = fld_list_get(&x->goal, e->path);
+        bool is_recorded =
+            is_same_hash(e->hash, goal.was) && is_same_hash(e->was, goal.was);
+        vf_set_hash(e->hash, is_recorded ? goal.was : goal.hash);
     }
+    struct merge m = {.base = {.v = x->record.v, .count = x->record.count},
+                      .target = {.v = x->plan.v, .count = x->plan.count}};
+    fld_merge(x->volume, &m);
+    for (size_t i = 0; i < x->plan.count; i++) {
+        plan_exchange_of(x, &x->plan.v[i], &m.steps[i]);
+    }
+    merge_release(&m);
 }
 
 /* ---- carrying it out ---- */
@@ -272,7 +270,7 @@ static int put_back(struct exchange *x, struct vf_entry e, struct mu_error *err)
         e.kind = VF_DIRECTORY;
         return fld_change(x->volume, &e, err);
     }
-    if (!fld_is_content(e.hash)) {
+    if (!vf_is_content(e.hash)) {
         return 0;
     }
     if (is_same_hash(e.hash, e.was)) { /* only the mode changes */
@@ -291,7 +289,7 @@ static int make_moves(struct exchange *x, struct mu_error *err)
         struct vf_entry *e = &x->moves.v[i], removal = *e;
         removal.kind = VF_REMOVE;
         if (!is_same_hash(e->was, VF_ABSENT) && !is_same_hash(e->was, e->hash) &&
-            !(fld_is_content(e->was) && fld_is_content(e->hash))) {
+            !(vf_is_content(e->was) && vf_is_content(e->hash))) {
             rc = tolerate_service(x, e->path, fld_change(x->volume, &removal, err));
             vf_set_hash(e->was, VF_ABSENT);
         }

@@ -27,11 +27,6 @@ static int ask_about(const char *top,
     return rc;
 }
 
-bool fld_is_content(const char *hash)
-{
-    return strlen(hash) == VF_HASH_SIZE - 1;
-}
-
 struct vf_entry fld_look(const char *top, const char *path, bool hashes)
 {
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);
@@ -46,6 +41,24 @@ int fld_change(const char *top, const struct vf_entry *order, struct mu_error *e
 {
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);
     return ask_about(top, order, &answer, NULL, err);
+}
+
+void fld_merge(const char *top, struct merge *m)
+{
+    MU_AUTO_BUF(answer, VF_ANSWER_MAX);
+    while (!merge_decide(m)) {
+        for (size_t i = 0; i < m->questions.count; i++) {
+            const struct vf_entry *question = &m->questions.v[i];
+            /* A path that cannot be read is a conflict, and must not stop a rollback. */
+            if (ask_about(top, question, &answer, NULL, NULL) < 0) {
+                continue;
+            }
+            const char *at = mu_buf_str(&answer), *end = at + answer.len;
+            for (struct vf_entry fact; vf_decode(&at, end, &fact);) {
+                merge_learn(m, question, fact);
+            }
+        }
+    }
 }
 
 static int remove_part(const char *top, struct mu_error *err)

@@ -6,6 +6,7 @@
 
 #include <muster/journal.h>
 
+#include "apps/mounts/merge.h"
 #include "containers/volume_files.h"
 
 enum { FLD_LIST_BYTES_MAX = 32 << 20 };
@@ -16,11 +17,11 @@ struct fld_list {
     struct mu_buf bytes; /* the texts of a list that was read */
 };
 
-/* Whether the hash is that of a file or a link. The other values have one character. */
-bool fld_is_content(const char *hash);
 /* The result has no texts. A path that cannot be read has the hash VF_BLOCKED. */
 struct vf_entry fld_look(const char *top, const char *path, bool hashes);
 int fld_change(const char *top, const struct vf_entry *order, struct mu_error *err);
+/* Look at the directory until the merge has its result. */
+void fld_merge(const char *top, struct merge *m);
 /* Copy the file or link `path`. `goal` has its new path, owner and mode, and `was`. */
 int fld_copy(const char *from,
              const char *path,

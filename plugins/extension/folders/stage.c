@@ -51,7 +51,7 @@ static int check_moves(struct upload *u, struct mu_error *err)
     int64_t bytes = 0;
     for (size_t i = 0; i < u->moves.count; i++) {
         struct vf_entry *e = &u->moves.v[i];
-        if (fld_is_content(e->hash)) {
+        if (vf_is_content(e->hash)) {
             bytes += fld_look(u->path, e->hash, false).size;
             if (bytes > PLUG_STAGE_BYTES_MAX) {
                 return mu_fail(err, -EFBIG, "the new files have more than 1 GiB");

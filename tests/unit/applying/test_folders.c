@@ -137,7 +137,9 @@ static void a_broken_exchange_goes_on_in_either_direction(void **state)
 
 static void the_work_of_the_service_stays(void **state)
 {
-    static const char *const changes[] = {"sss", "-s-"};
+    /* A file that the service has deleted holds no data, so a rollback creates it. */
+    static const char *const changes[] = {"sss", "-s-"}, *const results[] = {"sss",
+                                                                             "1s-"};
     for (size_t i = 0; i < MU_COUNT_OF(changes); i++) {
         (void)begin(state);
         send_version("3-4", 4, true);
@@ -145,7 +147,7 @@ static void the_work_of_the_service_stays(void **state)
             put("volume", names[k], changes[i][k]);
         }
         assert_int_equal(wish("/web", "12-"), FLD_MATCHES);
-        expect(changes[i]);
+        expect(results[i]);
     }
     /* Somebody has copied the service's file into the project. */
     (void)begin(state);
@@ -153,6 +155,16 @@ static void the_work_of_the_service_stays(void **state)
     send_version("3-4", 4, true);
     assert_int_equal(wish("/web", "12-"), FLD_MATCHES);
     expect("124");
+}
+
+static void a_rollback_leaves_an_open_file_and_its_neighbours(void **state)
+{
+    (void)state;
+    send_version("3-4", 4, true);
+    int fd = open("volume/a", O_WRONLY | O_CLOEXEC);
+    assert_int_equal(wish("/web", "12-"), FLD_MATCHES);
+    assert_int_equal(close(fd), 0);
+    expect("324");
 }
 
 static void the_latest_change_of_a_shared_folder_wins(void **state)
@@ -368,6 +380,7 @@ int main(void)
         cmocka_unit_test_setup(an_apply_that_dies_is_taken_back, begin),
         cmocka_unit_test(a_broken_exchange_goes_on_in_either_direction),
         cmocka_unit_test(the_work_of_the_service_stays),
+        cmocka_unit_test_setup(a_rollback_leaves_an_open_file_and_its_neighbours, begin),
         cmocka_unit_test_setup(the_latest_change_of_a_shared_folder_wins, begin),
         cmocka_unit_test_setup(the_files_of_an_older_command_stay, begin),
         cmocka_unit_test_setup(a_shelf_is_bounded_and_goes_with_its_volume, begin),

@@ -1,0 +1,90 @@
+/* Decides what a deploy or a rollback does to a writable bind mount. The model is
+ * `git pull`: the release's files are added, replaced and deleted, and nothing that the
+ * service has written is touched. The CLI and the extension `folders` carry it out.
+ *
+ * A path has three versions: `base` in the volume's manifest (cli/volumes/folder_plan.h),
+ * `target` in the release, and the one that is found in the volume. The functions do no
+ * I/O. The merge asks for the facts that it needs, in a few rounds:
+ *
+ *     while (!merge_decide(&m))
+ *         for each of m.questions: run the order, and merge_learn() each entry it returns
+ *
+ * Any thread. */
+#ifndef PLUG_MOUNTS_MERGE_H
+#define PLUG_MOUNTS_MERGE_H
+
+#include "base/vec.h"
+#include "containers/volume_files.h"
+
+enum merge_outcome {
+    MERGE_NOTHING,
+    MERGE_WRITE, /* create, replace or delete. A directory is deleted only if it is empty
+                  */
+    MERGE_HELD,  /* a deletion is skipped, because its directory has a conflict */
+    /* Conflicts. The path and its entry in the manifest stay. */
+    MERGE_CHANGED,    /* the service has changed the path too */
+    MERGE_OPEN,       /* the service has the file open for writing */
+    MERGE_HAS_LOG,    /* the service has written `other`, which may be this file's log */
+    MERGE_IS_LOG,     /* the file may be a log of the service's database `other` */
+    MERGE_NOT_EMPTY,  /* a file would replace a directory that has `other` */
+    MERGE_AMONG_DATA, /* a deletion below the listed path `other`, where the service
+                         writes */
+    MERGE_AMBIGUOUS,  /* the entry `is_fill`, and the volume is not new */
+};
+
+struct merge_step {
+    enum merge_outcome outcome;
+    const char *other;
+    const struct vf_entry *base;  /* NULL if the manifest lacks the path */
+    const struct vf_entry *found; /* NULL if the merge did not need it */
+};
+
+struct merge_entries {
+    struct vf_entry *v; /* sorted by path */
+    size_t count, cap;
+};
+
+struct merge_paths {
+    const char **v;
+    size_t count, cap;
+};
+
+/* The caller sets the first group of fields, and keeps owning them. */
+struct merge {
+    /* An interrupted merge leaves an entry with two versions, `was` and `hash`. */
+    struct merge_entries base;
+    /* The hash VF_ABSENT deletes a path. Paths without an entry are left alone.
+     * The merge turns this list into the manifest to store before the first change:
+     * `was` is the path's version now, and `hash` the one that it gets. */
+    struct merge_entries target;
+    struct merge_paths listed; /* the paths in `sendIgnored`; "" is the whole mount */
+    struct merge_paths overwritten; /* at and below these, the release wins */
+    bool is_new;                    /* the volume has no files and no manifest */
+
+    struct merge_entries questions; /* VF_STAT and VF_LIST orders */
+    struct merge_entries found;     /* the responses to VF_STAT */
+    struct merge_step *steps;       /* one for each entry of `target` */
+
+    struct merge_entries listing, asked;
+    MU_VEC(char *) texts;
+};
+
+/* Also look at this path, before the first merge_decide(). `path` is borrowed. */
+void merge_ask(struct merge *m, const char *path);
+/* Returns true if the steps are final, and false if there are new questions. */
+bool merge_decide(struct merge *m);
+/* Copies what it needs. A path without a response counts as unreadable. */
+void merge_learn(struct merge *m, const struct vf_entry *question, struct vf_entry fact);
+void merge_release(struct merge *m);
+
+/* NULL if the list lacks the path. */
+struct vf_entry *merge_find(const struct merge_entries *list, const char *path);
+/* The first of `paths` that is `path` or a directory above it, or NULL. */
+const char *merge_path_above(const struct merge_paths *paths, const char *path);
+
+static inline bool merge_is_conflict(enum merge_outcome outcome)
+{
+    return outcome >= MERGE_CHANGED;
+}
+
+#endif
