@@ -367,6 +367,13 @@ static void quote(struct mu_buf *out, const char *word)
     (void)mu_buf_putc(out, '\'');
 }
 
+char *cli_shell_word(const char *word)
+{
+    struct mu_buf out = {.max = SIZE_MAX / 2};
+    quote(&out, word);
+    return mu_buf_take(&out);
+}
+
 /* One word is a line for the shell, as in `sh -c`. Several words are one command and its
  * arguments, and the shell must not change them. */
 static char *join_command(const char *const *words, size_t count)

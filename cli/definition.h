@@ -45,6 +45,9 @@ MU_NODISCARD int cli_definition_of_job(const struct cli_arguments *args,
                                        json_t **out,
                                        struct mu_error *err);
 
+/* The word as the user must type it into a shell. The caller frees the result. */
+char *cli_shell_word(const char *word);
+
 /* Return a size such as "512" or "2GB" in MB, or NULL if the text is not a size. */
 json_t *cli_parse_megabytes(const char *text);
 

@@ -129,6 +129,11 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_NEW_ORIGIN] = {"new-origin", 0, NULL, CLI_NOTHING,
                         "Continue even if the services were deployed from another "
                         "repository, or with files or variables that are missing here."},
+    [CLI_OVERWRITE_PATH] =
+        {"overwrite", 0, "PATH", CLI_FILE,
+         "Replace the service's version of this file in a writable bind mount with the "
+         "project's. For a directory, do so for the project's files in it. PATH is "
+         "relative to the project's directory. Can be repeated."},
     [CLI_FEWER_PORTS] = {"allow-fewer-ports", 0, NULL, CLI_NOTHING,
                          "Accept a new version of a Compose service that no longer "
                          "listens on a port."},

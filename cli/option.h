@@ -55,6 +55,7 @@ enum cli_option {
     CLI_BUILD,
     CLI_NO_BUILD,
     CLI_NEW_ORIGIN,
+    CLI_OVERWRITE_PATH,
     CLI_FEWER_PORTS,
     CLI_INSTANCES,
     CLI_CPUS,

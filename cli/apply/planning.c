@@ -144,8 +144,8 @@ int cli_planning_check_files(struct cli_applying *a, bool *out_differ)
         all->repaired = json_object();
     }
     size_t known = json_object_size(all->repaired);
-    int status = cli_folders_check(a->s, all->stack.folders, all->stack.scans,
-                                   all->repaired, out_differ);
+    const struct cli_folder_check how = {all->stack.scans, all->repaired, a->is_diff};
+    int status = cli_folders_check(a->s, all->stack.folders, how, out_differ);
     return status == CLI_DONE && json_object_size(all->repaired) > known ? CLI_START_OVER
                                                                          : status;
 }

@@ -243,7 +243,8 @@ static void compare_folder(struct file_comparison *c, json_t *folder, const json
         return;
     }
     json_auto_t *one = json_pack("[O]", folder);
-    int status = cli_folders_check(c->v->s, one, c->local.scans, NULL, &differs);
+    int status = cli_folders_check(
+        c->v->s, one, (struct cli_folder_check){.scans = c->local.scans}, &differs);
     if (differs || status == CLI_CONFLICT) {
         mu_auto_free char *path =
             mu_xasprintf("%s/%s", cli_text(folder, "folder"), cli_text(folder, "only"));

@@ -23,7 +23,7 @@
 #define APPLIES                                                                          \
     CLI_SOURCE, CLI_PRUNE, CLI_OWN_GROUP, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE,           \
         CLI_NETWORK, CLI_MOVED_PORT, CLI_DROP_DEFAULTS, CLI_PREVIEW_EXPIRES,             \
-        CLI_PREVIEW_KEEP, CLI_BUILD, CLI_NO_BUILD, CLI_NEW_ORIGIN
+        CLI_PREVIEW_KEEP, CLI_BUILD, CLI_NO_BUILD, CLI_NEW_ORIGIN, CLI_OVERWRITE_PATH
 #define LOGS CLI_FOLLOW, CLI_TAIL, CLI_TIMESTAMPS, CLI_ONE_STREAM
 #define DEFINES_JOB                                                                      \
     DEFINES, CLI_JOB_NAME, CLI_CPUS, CLI_MEM, CLI_IMAGE, CLI_LIKE, CLI_LIKE_VOLUMES,     \

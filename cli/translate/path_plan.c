@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
+#include "cli/fields.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 #include "interfaces/folders.h"
@@ -88,4 +90,11 @@ bool cmp_path_has_only_placeholders(const struct local_path *path)
         }
     }
     return true;
+}
+
+bool cmp_path_starts_as_root(const struct cmp_app *a)
+{
+    const char *user = cmp_text(a->service, "user", cli_text(a->image_facts, "user"));
+    mu_auto_free char *name = mu_xstrndup(user, strcspn(user, ":"));
+    return name[0] == '\0' || strcmp(name, "0") == 0 || strcmp(name, "root") == 0;
 }

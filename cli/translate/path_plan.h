@@ -49,6 +49,10 @@ struct path_plan {
     /* key -> whether the files there that git ignores are sent. The first has only what
      * `x-muster` says. */
     json_t *wished_sends, *sends;
+    /* key -> whether a service may own the files there that git does not track. They are
+     * the release's in a listed path, and in a text that is mounted by itself. */
+    json_t *writable;
+    json_t *listed;          /* its keys are the paths that `sendIgnored` lists */
     struct copy_load *loads; /* by the index of the app */
     bool has_new_data;       /* a writable path is deployed for the first time */
 };
@@ -69,5 +73,8 @@ bool cmp_path_names_files(const char *hash);
 /* Such a file only keeps an empty directory in git. */
 bool cmp_path_is_placeholder(const char *file);
 bool cmp_path_has_only_placeholders(const struct local_path *path);
+/* The agent gives a volume to the user that the container starts as, unless that is root.
+ */
+bool cmp_path_starts_as_root(const struct cmp_app *a);
 
 #endif

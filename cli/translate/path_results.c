@@ -21,6 +21,10 @@ enum { NAMED_IGNORED_MAX = 5 };
  * files label stayed the same. */
 #define LABEL_REPAIRS "MUSTER_COMPOSE_REPAIRS_"
 
+#define IMPORT_ADVICE                                                                    \
+    "To move data in from Docker Compose, run 'docker compose stop' and 'muster "        \
+    "compose import-data' on its server."
+
 static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
 {
     const json_t *all = json_object_get(path->scan, "withheld");
@@ -32,24 +36,26 @@ static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
                     : mu_arena_printf(&p->r->arena, "%s%s%s", names, i > 0 ? ", " : "",
                                       json_string_value(json_array_get(all, i)));
     }
-    if (path->is_file) {
-        cmp_warn(
-            p->r, path->at,
-            "'%s' is not sent%s, because git ignores it and a service may write to it. "
-            "To send it, write 'x-muster: {mounts: {%s: {sendIgnored: true}}}'.",
-            path->key, path->has_volume ? "" : " and starts empty", target);
-    } else if (json_is_true(json_object_get(path->order, "sendsIgnored"))) {
+    if (!path->is_file && json_is_true(json_object_get(path->order, "sendsIgnored"))) {
         cmp_warn(p->r, path->at,
                  "Sockets, pipes and the ignored files of writable mounts in '%s' are "
                  "not sent: %s.",
                  path->key, names);
-    } else {
-        cmp_warn(
-            p->r, path->at,
-            "The files in '%s' that git ignores are not sent: %s. To send them, write "
-            "'x-muster: {mounts: {%s: {sendIgnored: true}}}', or a list of their paths.",
-            path->key, names, target);
+        return;
     }
+    const char *what =
+        path->is_file
+            ? mu_arena_printf(&p->r->arena,
+                              "'%s' is not sent%s, because git ignores it and a service "
+                              "may write to it",
+                              path->key, path->has_volume ? "" : " and starts empty")
+            : mu_arena_printf(&p->r->arena,
+                              "The files in '%s' that git ignores are not sent: %s",
+                              path->key, names);
+    cmp_warn(p->r, path->at,
+             "%s. To send dependencies, settings or build output with each deploy, write "
+             "'x-muster: {mounts: {%s: {sendIgnored: [%s]}}}'. " IMPORT_ADVICE,
+             what, target, path->is_file ? "." : "PATH, ...");
 }
 
 static void warn_of_unsent(struct path_plan *p, const struct local_path *path)
@@ -59,19 +65,18 @@ static void warn_of_unsent(struct path_plan *p, const struct local_path *path)
         return;
     }
     if (path->has_tracked && path->kind == PATH_DATA) {
+        cmp_warn(p->r, path->at,
+                 "The files that git tracks in '%s' are not sent, because the directory "
+                 "was deployed as data. To send them, write 'x-muster: {mounts: {%s: "
+                 "both}}'. To send none, write 'data' there.",
+                 path->key, target);
+    } else if (path->untracked != NULL) {
         cmp_warn(
             p->r, path->at,
-            "The files that git tracks in '%s' are not sent, because the directory "
-            "was deployed as data. To send all its files that git does not ignore, "
-            "write 'x-muster: {mounts: {%s: both}}'. To send none, write 'data' there.",
-            path->key, target);
-    } else if (path->untracked != NULL) {
-        cmp_warn(p->r, path->at,
-                 "'%s/%s' is not sent, because '%s' was deployed as data, and gets only "
-                 "files that git tracks. Add the file to git, or write 'x-muster: "
-                 "{mounts: {%s: both}}' to send untracked files too. To send none, write "
-                 "'data' there.",
-                 path->key, path->untracked, path->key, target);
+            "'%s/%s' is not sent, because '%s' was deployed as data, and gets only "
+            "files that git tracks. Add the file to git. Without git, write 'x-muster: "
+            "{mounts: {%s: both}}'. To send nothing, write 'data' there.",
+            path->key, path->untracked, path->key, target);
     }
 }
 
@@ -115,10 +120,10 @@ void cmp_path_explain(struct path_plan *p, const struct local_path *path)
     if (path->kind == PATH_DATA && path->root != NULL && !path->root->has_volume &&
         (cmp_path_file_count(path) > 0 || cmp_path_has_withheld(path) ||
          json_object_get(path->scan, "error"))) {
-        cmp_warn(p->r, path->at,
-                 "%s starts empty, although '%s' has data on this machine. 'muster "
-                 "volume copy' brings it into the volume %s.",
-                 target, path->key, cmp_path_volume(p, path->root->key, false));
+        cmp_warn(
+            p->r, path->at,
+            "%s starts empty, although '%s' has data on this machine. " IMPORT_ADVICE,
+            target, path->key);
     }
 }
 
@@ -178,6 +183,7 @@ void cmp_path_write_store(struct path_plan *p, struct local_path *path)
     store->needs_holder = true;
     store->folder = path->order;
     cmp_json_set(path->order, "volume", json_string(store->name));
+    cmp_json_set(path->order, "source", json_string(path->key));
     cmp_json_set(path->order, "labels", json_object());
     cmp_json_set(path->order, "before", json_object());
     cmp_json_set(path->order, "deployed", json_object());
@@ -188,6 +194,59 @@ void cmp_path_write_store(struct path_plan *p, struct local_path *path)
                  json_boolean(path->is_stored_data && path->has_volume));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     (void)json_array_append_new(p->all->out->folders, json_incref(path->order));
+}
+
+/* The mount option `owner` of the path, or NULL. */
+static const struct cmp_node *find_wished_owner(struct path_plan *p,
+                                                const struct local_path *path)
+{
+    const struct cmp_node *first = NULL;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const struct cmp_node *wish = cmp_get(cmp_wish(path->mounts.v[i].entry), "owner");
+        if (wish != NULL && first != NULL && strcmp(wish->text, first->text) != 0) {
+            cmp_error(
+                p->r, path->mounts.v[i].entry,
+                "Another mount gives '%s' the owner %s. Give the directory one owner.",
+                path->key, first->text);
+        }
+        first = first != NULL ? first : wish;
+    }
+    return first;
+}
+
+void cmp_path_write_owner(struct path_plan *p, const struct local_path *path)
+{
+    const struct cmp_node *owner = find_wished_owner(p, path);
+    if (owner == NULL) {
+        return;
+    }
+    if (path->is_file || path->kind == PATH_FILES || path->root == NULL) {
+        cmp_error(p->r, path->at,
+                  "'owner' is for a writable directory, and '%s' is not one.", path->key);
+        return;
+    }
+    for (size_t i = 0; path == path->root && i < path->mounts.count; i++) {
+        const struct cmp_app *a = path->mounts.v[i].a;
+        if (!cmp_path_starts_as_root(a)) {
+            cmp_error(p->r, path->mounts.v[i].entry,
+                      "'%s' belongs to the user of '%s' from each start on. Remove its "
+                      "'owner'.",
+                      path->key, a->service->key);
+        }
+    }
+    struct cmp_store *store = store_of(p, path);
+    if (store->folder == NULL) {
+        store->needs_holder = true;
+        store->folder =
+            json_pack("{ssss}", "volume", store->name, "source", path->root->key);
+        (void)json_array_append_new(p->all->out->folders, store->folder);
+    }
+    if (json_object_get(store->folder, "owners") == NULL) {
+        cmp_json_set(store->folder, "owners", json_object());
+    }
+    const char *below = path->key + strlen(path->root->key);
+    cmp_json_set(json_object_get(store->folder, "owners"), below + (below[0] == '/'),
+                 json_string(owner->text));
 }
 
 /* The label restarts the service with new files, and names the files of each version. */

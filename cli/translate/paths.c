@@ -122,14 +122,16 @@ read_wished_sends(struct path_plan *p, const char *key, const struct cmp_node *w
     {
         const char *framed = mu_arena_printf(&p->r->arena, "/%s/", n->text);
         const char *below = cmp_absolute(p->r, framed);
-        if (n->text[0] == '/' || below[1] == '\0' || strstr(framed, "/../") != NULL ||
+        if (n->text[0] == '/' || n->text[0] == '\0' || strstr(framed, "/../") != NULL ||
             strchr(below, '*') != NULL) {
             cmp_error(p->r, n,
                       "'sendIgnored' lists paths in the mounted directory, as in [.env, "
-                      "vendor], and no patterns.");
+                      "vendor] or [.] for all, and no patterns.");
         }
-        cmp_json_set(p->wished_sends, mu_arena_printf(&p->r->arena, "%s%s", key, below),
-                     json_true());
+        const char *listed =
+            below[1] != '\0' ? mu_arena_printf(&p->r->arena, "%s%s", key, below) : key;
+        cmp_json_set(p->wished_sends, listed, json_true());
+        cmp_json_set(p->listed, listed, json_true());
     }
 }
 
@@ -206,7 +208,13 @@ static void choose_sends(struct path_plan *p)
         if (path->wished != PATH_FILES &&
             (path->is_written || was_written || path->wished != PATH_OPEN)) {
             cmp_json_set(p->sends, path->key, json_false());
+            cmp_json_set(p->writable, path->key, json_true());
         }
+    }
+    const char *key;
+    const json_t *unused;
+    json_object_foreach (p->listed, key, unused) {
+        cmp_json_set(p->writable, key, json_false());
     }
     (void)json_object_update(p->sends, p->wished_sends);
 }
@@ -295,20 +303,33 @@ static json_t *begin_order(const struct path_plan *p,
     return order;
 }
 
+/* Rewrite rules by key as rules by path below the order's folder. A rule above that
+ * folder becomes the rule of "". */
+static json_t *rules_for_order(json_t *rules, const struct local_path *path)
+{
+    const char *key;
+    json_t *rule, *below = json_object();
+    (void)json_object_set_new(
+        below, "", json_deep_copy(cmp_path_rule(rules, path))); /* may be NULL */
+    json_object_foreach (rules, key, rule) {
+        if (cmp_lies_in(key, path->key) && strcmp(key, path->key) != 0) {
+            (void)json_object_set(below, key + strlen(path->key) + 1, rule);
+        }
+    }
+    return below;
+}
+
 /* The paths in this one have their kinds. */
 static void scan_path(struct path_plan *p, struct local_path *path, bool sends_ignored)
 {
     json_decref(path->order);
     json_decref(path->scan);
     path->order = begin_order(p, path, sends_ignored, most_bytes(p, path));
-    const char *key;
-    json_t *rule, *rules = json_object();
-    json_object_foreach (p->sends, key, rule) {
-        if (cmp_lies_in(key, path->key) && strcmp(key, path->key) != 0) {
-            cmp_json_set(rules, key + strlen(path->key) + 1, rule);
-        }
-    }
-    cmp_json_set(path->order, "sendsBelow", rules);
+    json_t *sends = rules_for_order(p->sends, path);
+    (void)json_object_del(sends, ""); /* that is "sendsIgnored" */
+    cmp_json_set(path->order, "sendsBelow", sends);
+    cmp_json_set(path->order, "writable", rules_for_order(p->writable, path));
+    cmp_json_set(path->order, "listed", rules_for_order(p->listed, path));
     if (path->is_stored_data) {
         cmp_json_add(path->order, "onlyTracked", json_string(""));
     }
@@ -432,6 +453,11 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
     if (path->is_file && p->r->world->find(p->r->world->arg, path->local, &real) != 0) {
         path->local = mu_arena_strdup(&p->r->arena, mu_buf_str(&real));
     }
+    bool is_text = (path->is_text || (path->is_file && path->wished == PATH_BOTH)) &&
+                   !looks_like_data(p, path->local);
+    if (is_text) {
+        cmp_json_set(p->writable, path->key, json_false());
+    }
     scan_path(p, path, !json_is_false(cmp_path_rule(p->sends, path)));
     bool is_copy = path->kind == PATH_FILES && !path->has_volume && !path->is_file,
          is_plain = false;
@@ -454,22 +480,12 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
     }
     /* An ignored text that the file names, such as .env, is configuration. A service must
      * not start with an empty one. An older version may have left it out. */
-    bool may_be_text = path->is_text || (path->is_file && path->wished == PATH_BOTH);
-    if (may_be_text && cmp_path_has_withheld(path) && !is_wished &&
-        !looks_like_data(p, path->local) && (!path->has_volume || was_sent(p, path))) {
+    if (is_text && cmp_path_has_withheld(path) && !is_wished &&
+        (!path->has_volume || was_sent(p, path))) {
         cmp_json_set(p->sends, path->key, json_true());
         scan_path(p, path, true);
     }
     report_scan_error(p, path);
-}
-
-/* The agent gives a volume to the user that the container starts as, unless that is root.
- */
-static bool starts_as_root(const struct cmp_app *a)
-{
-    const char *user = cmp_text(a->service, "user", cli_text(a->image_facts, "user"));
-    mu_auto_free char *name = mu_xstrndup(user, strcspn(user, ":"));
-    return name[0] == '\0' || strcmp(name, "0") == 0 || strcmp(name, "root") == 0;
 }
 
 /* Only a holder's volume exists before its service starts, so only it can be prepared. */
@@ -494,7 +510,7 @@ static void choose_owner_of_empty(struct path_plan *p, struct local_path *path)
     }
     bool is_needed = false, is_possible = true;
     for (size_t i = 0; i < path->mounts.count; i++) {
-        is_needed |= starts_as_root(path->mounts.v[i].a);
+        is_needed |= cmp_path_starts_as_root(path->mounts.v[i].a);
         is_possible &= !needs_own_volume(&path->mounts.v[i]);
     }
     path->keeps_owner = is_needed && is_possible;
@@ -1094,6 +1110,8 @@ void cmp_paths_plan(struct cmp_apps *all)
                           .texts = json_object(),
                           .wished_sends = json_object(),
                           .sends = json_object(),
+                          .writable = json_object(),
+                          .listed = json_object(),
                           .loads = mu_xcalloc(all->count + 1, sizeof(*p.loads))};
     read_stored_kinds(&p);
     follow_moves(&p);
@@ -1123,6 +1141,7 @@ void cmp_paths_plan(struct cmp_apps *all)
     }
     for (size_t i = 0; i < p.paths.count && !cmp_has_failed(p.r); i++) {
         fit_suspects(&p, &p.paths.v[i]);
+        cmp_path_write_owner(&p, &p.paths.v[i]);
     }
     if (p.has_new_data) {
         cmp_detail(all,
@@ -1147,5 +1166,7 @@ void cmp_paths_plan(struct cmp_apps *all)
     json_decref(p.texts);
     json_decref(p.wished_sends);
     json_decref(p.sends);
+    json_decref(p.writable);
+    json_decref(p.listed);
     free(p.loads);
 }

@@ -63,10 +63,16 @@ struct cli_stack {
 
     /* The directories to send into volumes. Each is an object with these keys:
      *   app, volume    the destination
-     *   folder         the local path. With "only", just that one file of it
+     *   source         the path as the Compose file names it, such as "./app"
+     *   owners         a directory's path below it -> "UID:GID"
+     *   folder         the local path. With "only", just that one file of it. Without
+     *                  "folder", the object has only the keys above and "services"
      *   project        the project's directory
      *   skip           the paths below it that are not sent
      *   sendsIgnored   also send what git ignores. "sendsBelow" has that for each path
+     *   writable       a path below it -> whether untracked files there only fill a new
+     *                  volume. The innermost path counts, and "" is the folder
+     *   listed         the keys are the paths below it that `sendIgnored` lists
      *   onlyTracked    the paths below it of which only tracked files are sent; "": all
      *   keepsTop       the volume keeps its owner and mode, even if it is empty
      *   services       the ids of the services that mount it

@@ -18,6 +18,7 @@
 #include "cli/translate/postponed.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
+#include "cli/volumes/owners.h"
 
 /* ---- the entries of a service ---- */
 
@@ -106,7 +107,7 @@ static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
 static struct cmp_node *read_wish(struct cmp_run *r, struct cmp_node *given)
 {
     struct cmp_node *wish = cmp_new(r, CLI_NODE_MAP, given);
-    int64_t bytes;
+    int64_t bytes, uid, gid;
     if (given->kind != CLI_NODE_MAP) {
         cmp_put_text(r, wish, "kind", given->text);
         return wish;
@@ -120,13 +121,18 @@ static struct cmp_node *read_wish(struct cmp_run *r, struct cmp_node *given)
         } else if (strcmp(n->key, "size") == 0 && cmp_parse_bytes(n->text, &bytes)) {
             cmp_put_text(r, wish, "size",
                          mu_arena_printf(&r->arena, "%lld", (long long)bytes));
+        } else if (strcmp(n->key, "owner") == 0 && cli_owner_parse(n->text, &uid, &gid)) {
+            cmp_put_text(
+                r, wish, "owner",
+                mu_arena_printf(&r->arena, "%lld:%lld", (long long)uid, (long long)gid));
         } else if (strcmp(n->key, "kind") == 0 ||
                    (strcmp(n->key, "shared") == 0 && is_boolean)) {
             cmp_put_text(r, wish, n->key, n->text);
         } else {
             cmp_error(r, n,
                       "A mount takes 'kind', 'size: 5g', 'shared' with true or false, "
-                      "and 'sendIgnored' with true, false or a list of paths.");
+                      "'owner' with numbers such as \"999:999\", and 'sendIgnored' with "
+                      "true, false or a list of paths.");
         }
     }
     return wish;
@@ -213,6 +219,8 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
         (a->image_facts != NULL ? cmp_error : cmp_warn)(
             all->r, given, "'%s' has no known volume at '%s'. Write the 'target' of one.",
             a->service->key, given->key);
+    } else if (cmp_get(wish, "owner") != NULL && (!is_bind || is_absolute)) {
+        cmp_error(all->r, given, "'owner' is for a relative path.");
     } else if (cmp_get(wish, "sendIgnored") != NULL &&
                (!is_bind || cmp_is(wish, "kind", "data"))) {
         cmp_error(all->r, given,

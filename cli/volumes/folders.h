@@ -16,12 +16,17 @@
 
 struct cli_scans;
 
-/* Say what would travel, and name the conflicts. Changes nothing. The object `repaired`,
- * which may be NULL, gets each label of "deployed" whose files would change as a key. */
+struct cli_folder_check {
+    const struct cli_scans *scans;
+    json_t
+        *repaired; /* gets each label of "deployed" whose files would change; or NULL */
+    bool lists_edits; /* also name the release's files that were changed in the volume */
+};
+
+/* Say what would travel, and name the conflicts. Changes nothing. */
 int cli_folders_check(struct cli_session *s,
                       const json_t *folders,
-                      const struct cli_scans *scans,
-                      json_t *repaired,
+                      struct cli_folder_check how,
                       bool *out_differ);
 /* The volumes must exist. Files that can wait for the release are only staged, so call
  * cli_staging_confirm() after its commit. With empty staging->users, none can. */

@@ -102,7 +102,7 @@ void cli_replaced_report(struct cli_session *s, const json_t *folders)
     json_array_foreach (folders, i, folder) {
         json_array_foreach (json_object_get(answer, "volumes"), k, volume) {
             struct cli_reply r = {0};
-            if (!json_is_true(json_object_get(folder, "onlyFrame")) &&
+            if (json_is_false(json_object_get(folder, "onlyFrame")) &&
                 cli_is_volume(volume, cli_text(folder, "app"),
                               cli_text(folder, "volume")) &&
                 send_folder_step(s, "follow", folder, volume, &r) == CLI_DONE) {

@@ -214,6 +214,23 @@ static bool sends_ignored_path(const json_t *folder, const char *path)
     return sends;
 }
 
+bool cli_scan_only_fills(const struct cli_scan *scan,
+                         const json_t *folder,
+                         const char *path)
+{
+    if (scan->tracked == NULL || json_object_get(scan->tracked, path) != NULL) {
+        return false;
+    }
+    /* The innermost rule decides. */
+    const json_t *rules = json_object_get(folder, "writable");
+    mu_auto_free char *above = mu_xstrdup(path);
+    while (json_object_get(rules, above) == NULL && above[0] != '\0') {
+        const char *slash = strrchr(above, '/');
+        above[slash != NULL ? slash - above : 0] = '\0';
+    }
+    return json_is_true(json_object_get(rules, above));
+}
+
 /* ---- the walk ---- */
 
 static void check_size(struct cli_scan *scan, const json_t *folder)
@@ -289,32 +306,6 @@ static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
     }
 }
 
-char *cli_database_of_log(const char *path)
-{
-    const char *end = strrchr(path, '-');
-    bool is_log = end != NULL && end > path && end[-1] != '/' && end[-1] != '.' &&
-                  (strcmp(end, "-wal") == 0 || strcmp(end, "-shm") == 0 ||
-                   strcmp(end, "-journal") == 0);
-    return is_log ? mu_xstrndup(path, (size_t)(end - path)) : NULL;
-}
-
-/* A pattern such as *.db misses SQLite's other files. Beside the service's database, the
- * log of a local one would replace its rows. */
-static bool
-is_log_of_ignored_database(struct cli_scan *scan, const json_t *counted, const char *path)
-{
-    mu_auto_free char *database = cli_database_of_log(path);
-    if (database == NULL) {
-        return false;
-    }
-    const char *slash = strrchr(database, '/');
-    /* A fresh clone has a committed log, but not its database. */
-    bool has_extension = strchr(slash != NULL ? slash : database, '.') != NULL;
-    return json_object_get(counted, database) == NULL &&
-           (has_extension ||
-            access(cli_end_join(&scan->end, scan->end.folder, database), F_OK) == 0);
-}
-
 /* `counted` is NULL if all files count. */
 static void scan_directory(struct cli_scan *scan,
                            const json_t *folder,
@@ -331,13 +322,7 @@ static void scan_directory(struct cli_scan *scan,
             is_local_data(scan, folder, e->path)) {
             continue;
         }
-        bool is_log = count != NULL && e->kind != VF_DIRECTORY &&
-                      is_log_of_ignored_database(scan, counted, e->path);
-        if (is_log) { /* an earlier deploy may have sent it, and it is not deleted */
-            (void)json_object_set_new_nocheck(scan->omitted, e->path, json_false());
-        }
-        if (counted != NULL && (count == NULL || is_log) &&
-            !takes_unnamed(scan, folder, e)) {
+        if (counted != NULL && count == NULL && !takes_unnamed(scan, folder, e)) {
             continue;
         }
         scan->bytes += e->kind != VF_DIRECTORY ? e->size : 0;
@@ -392,9 +377,10 @@ static void scan_checkout(const json_t *folder, struct cli_scan *out)
         out->tracked = json_object();
         ask_git(out, "", counted);
     }
-    /* If everything is sent, the scan can do without git. */
+    /* If everything is the release's, the scan can do without git. */
     if (out->error != NULL && json_is_true(json_object_get(folder, "sendsIgnored")) &&
-        json_object_size(json_object_get(folder, "sendsBelow")) == 0) {
+        json_object_size(json_object_get(folder, "sendsBelow")) == 0 &&
+        json_object_size(json_object_get(folder, "writable")) == 0) {
         out->error = NULL;
         json_decref(mu_steal(&counted));
         json_decref(mu_steal(&out->tracked));
@@ -447,9 +433,9 @@ struct cli_scans {
 /* The fields of `folder` that a scan depends on. */
 static json_t *copy_scan_rules(const json_t *folder)
 {
-    static const char *const keys[] = {"folder",       "only",       "skip",
-                                       "sendsIgnored", "sendsBelow", "maxBytes",
-                                       "skipsHashes",  "onlyTracked"};
+    static const char *const keys[] = {"folder",       "only",        "skip",
+                                       "sendsIgnored", "sendsBelow",  "maxBytes",
+                                       "skipsHashes",  "onlyTracked", "writable"};
     json_t *rules = json_object();
     for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
         (void)json_object_set_new(rules, keys[i],

@@ -45,8 +45,10 @@ void cli_scan_release(struct cli_scan *scan);
 bool cli_scan_skips(const json_t *folder, const char *path);
 /* Whether the path is outside a sparse checkout, or in an uninitialized submodule. */
 bool cli_scan_omits(const struct cli_scan *scan, const char *path);
-/* Returns NULL unless SQLite gives this name to a log. The caller frees the result. */
-char *cli_database_of_log(const char *path);
+/* Whether a file of the scan is not the release's, and so only fills a new volume. */
+bool cli_scan_only_fills(const struct cli_scan *scan,
+                         const json_t *folder,
+                         const char *path);
 /* Remove the paths that git ignores from the list, or all paths if git cannot tell. They
  * need not exist. */
 void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths);

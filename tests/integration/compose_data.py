@@ -333,16 +333,18 @@ def partial_checkouts_and_rollbacks_keep_files():
                 r.git("-C", folder, *line.split())
         r.git("clone", ".", clone.dir)
         clone.git("sparse-checkout", "set", "--no-cone", "/*", "!/site/docs")
+        r.write("site/uploads/photo.jpg", "1")
         r.up()
         volume = directory(c, "dir-")
         files = set(texts(volume))
         clone.up("  docs/page", "  theme/css/main")
         has(set(texts(volume)), files, "files that are not checked out stay")
-        put(r.dir, {"site/uploads/photo.jpg": "1", "site/draft": "1"})
+        r.write("site/draft", "1")
+        r.git("add", "site/draft")
         for _ in range(2):
             r.up()
             r.run("app rollback shop/web", 0)
-            has(set(texts(volume)), files | {"uploads/photo.jpg"}, "a rollback keeps only the ignored file")
+            has(set(texts(volume)), files, "a rollback takes back the tracked file, and keeps the ignored one")
 
 
 def a_deploy_deletes_only_tracked_files():
@@ -357,21 +359,23 @@ def a_deploy_deletes_only_tracked_files():
         volume = directory(c, "dir-")
         files = set(texts(volume))
         clone.run("compose restart", 0)
-        clone.up("old/photo.jpg", "untracked")
+        check("photo.jpg" not in clone.up(), "the service's files are not called leftovers")
         has(set(texts(volume)), files, "a fresh clone deletes nothing")
         clone.git("rm", "-r", "site/old", "site/cache")
         clone.write(".gitignore", "cache/\n")
-        for _ in range(2):
-            clone.up("- old/:page", "  cache/now-ignored")
+        for note in "  cache/now-ignored", "":
+            clone.up("- old/:page", note)
             has(files - set(texts(volume)), {"old/:page"}, "only the tracked file goes")
             clone.run("app rollback shop/web", 0)
             has(set(texts(volume)), files, "a rollback restores the file, and keeps the uploads")
         clone.write("site/old", "a file")
+        clone.git("add", "site/old")
         clone.up("may not delete", code=5)
         r.write("site/old/photo.jpg", "2")
         shutil.rmtree(r.dir / ".git")
         (r.dir / "site/last").unlink()
-        r.up("Without git", "  last")
+        r.up("--new-origin", code=5)
+        r.up("Without git", "  last", flags="-f compose.yaml --new-origin")
         has((set(texts(volume)), texts(volume)["old/photo.jpg"]), (files, "2"), "without git, files are updated but not deleted")
 
 
@@ -435,63 +439,6 @@ def a_placeholder_keeps_a_local_database_out():
         has(texts(directory(c, "dir-")), {"cache/.gitkeep": ""}, "the volume has the project's directories, and no local data")
         shutil.rmtree(r.dir / ".git")
         r.up("is not sent")
-
-
-def the_log_of_an_ignored_database_stays_with_it():
-    with Cluster() as c:
-        r = Shop(c)
-        r.define(web=service("./data:/data"))
-        put(r.dir, {"data/README": "rows", "data/travel-journal": "a text", ".gitignore": "*.db\n", "data/app.db": "\0", "data/app.db-wal": "\0"})
-        r.git("init")
-        r.up("app.db-wal")
-        has(texts(directory(c, "dir-")), {"README": "rows", "travel-journal": "a text"}, "no part of the database arrives")
-        r.git("add", "-A")
-        (r.dir / "data/app.db").unlink()  # as in a fresh clone
-        put(directory(c, "dir-"), {"app.db-wal": "the service's rows"})
-        r.write("data/README", "more rows")
-        r.up("app.db-wal")
-        has(texts(directory(c, "dir-")), {"README": "more rows", "travel-journal": "a text", "app.db-wal": "the service's rows"}, "a committed log stays here too")
-
-
-def no_log_joins_a_database_of_the_service():
-    with Cluster() as c:
-        r = Shop(c)
-        r.define(web=service("./data:/data"))
-        sent = {"seed.db": "first rows", "clean.db": "first rows", "old.db": "first rows"}
-        put(r.dir / "data", sent)
-        r.git("init")
-        r.git("add", "-A")
-        r.up()
-        written = {"seed.db": "the service's rows", "store": "the service's rows", "app.db": "the service's rows", "app.db-wal": "its newest rows", "empty": ""}
-        put(directory(c, "dir-"), written)
-
-        def refuses(log):
-            r.write(f"data/{log}", "local rows")
-            check("volume copy" not in r.up(f"{log} to the service's database", code=5), "no hint leads to a copy of the log")
-            has(texts(directory(c, "dir-")), {**sent, **written}, f"{log} does not arrive")
-            (r.dir / "data" / log).unlink()
-        refuses("seed.db-wal")
-        refuses("store-journal")
-        shutil.rmtree(r.dir / ".git")
-        refuses("app.db-wal")
-        harmless = {"clean.db-wal": "more rows", "old.db": "new rows", "old.db-wal": "more rows", "store-wal": "", "store-shm": "an index", "empty-journal": "a text"}
-        put(r.dir / "data", harmless)
-        r.up()
-        has(texts(directory(c, "dir-")), {**sent, **written, **harmless}, "a log may join its own database")
-
-
-def a_log_that_was_sent_is_not_deleted():
-    with Cluster() as c:
-        r = Shop(c)
-        r.define(web=service("./data:/data"))
-        put(r.dir, {"data/README": "rows", "data/app.db": "rows", "data/app.db-wal": "more rows"})
-        r.git("init")
-        r.git("add", "-A")
-        r.up()
-        r.git("rm", "--cached", "data/app.db")
-        r.write(".gitignore", "*.db\n")
-        r.up("app.db-wal")
-        has(texts(directory(c, "dir-")), {"README": "rows", "app.db": "rows", "app.db-wal": "more rows"}, "the service keeps its database and its log")
 
 
 def an_ignored_text_of_the_kind_both_is_sent():
@@ -609,9 +556,7 @@ def a_run_says_how_to_fetch_its_files():
 if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
-        the_log_of_an_ignored_database_stays_with_it, an_ignored_file_that_began_empty_is_data, an_ignored_text_of_the_kind_both_is_sent,
-        no_log_joins_a_database_of_the_service,
-        a_log_that_was_sent_is_not_deleted,
+        an_ignored_file_that_began_empty_is_data, an_ignored_text_of_the_kind_both_is_sent,
         a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,

@@ -104,7 +104,7 @@ def ignored_files_of_a_writable_mount_travel_only_on_request():
         ignore(c.dir / "shop", "var\n*.db")
         volumes = ["./site:/site", "./one.db:/one"]
         said = c.apply(volumes, {"/one": "both"})
-        check(all(words in said for words in ("not sent: var", "{/site: {sendIgnored: true}}", "'./one.db' is not sent")), "the files and the setting", said)
+        check(all(words in said for words in ("not sent: var", "{/site: {sendIgnored: [PATH, ...]}}", "'./one.db' is not sent")), "the files and the setting", said)
         check((c.content("dir-"), c.content("file-")) == ({"index": "1", "z": "1"}, {"one.db": ""}), "the volumes have nothing else", c.content("dir-"), c.content("file-"))
         c.apply(volumes, {"/one": "both"}, verb="diff")
         (c.dir / "shop/site/index").chmod(0o600)
@@ -117,7 +117,7 @@ def ignored_files_of_a_writable_mount_travel_only_on_request():
         record = next(p for p in cluster.paths(c.dir, "old/volumes/sent/*/*/.muster-sent") if p.parent.name == c.volume("dir-").name).read_bytes()
         check([line.split()[0] for line in record.split(b"\0")[:-1:3]] == [b"f", b"f", b"d+", b"d+", b"f+"], "version 0.3.0 reads only the paths that git lists", record)
         c.apply(volumes)
-        check(c.content("file-") == {"one.db": "orders"} and "var/lib/a" in c.content("dir-"), "the service's data stays, and so does a seed")
+        check(c.content("file-") == {"one.db": "orders"} and "var/lib/a" in c.content("dir-"), "the service's data stays, and so does a path that is no longer listed")
 
 
 def no_scaling_starts_a_second_writer():
@@ -150,12 +150,13 @@ def an_old_instance_keeps_its_single_file():
         def seen():
             return [os.pread(f.fileno(), 99, 0) for f in (one, inner, script)]
         release("first")
-        with open(c.volume("file-") / "one", "a+") as one, open(c.volume("dir-") / "inner") as inner, open(c.volume("dir-") / "run.sh") as script:
+        with open(c.volume("file-") / "one") as one, open(c.volume("dir-") / "inner") as inner, open(c.volume("dir-") / "run.sh") as script:
             release("2")
             check(seen() == [b"2", b"2", b"first"], "it sees the new version, except of a script", seen())
             c.run("app", "rollback", "shop/web")
             check(seen() == [b"first"] * 3, "and the old one after a rollback", seen())
-            one.write(" and late")
+            with open(f"/proc/self/fd/{one.fileno()}", "a") as late:
+                late.write(" and late")
         check(c.content("file-") == {"one": "first and late"}, "its late write is in the volume", c.content("file-"))
 
 

@@ -43,6 +43,7 @@ scripts = [
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['native_deploys', 300, 'root docker'],
+    ['compose_merge', 300, 'root docker'],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
     ['compose_identity', 1200, 'root docker long', {'release': previous_release}],

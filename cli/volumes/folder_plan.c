@@ -1,0 +1,486 @@
+/* See folder_plan.h. */
+#include "cli/volumes/folder_plan.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/alloc.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "cli/volumes/owners.h"
+
+enum { QUESTIONS_MAX = 256 };
+
+static bool is_hash(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+static bool is_read_only_folder(const struct cli_folder_plan *p)
+{
+    return json_is_true(json_object_get(p->folder, "readOnly"));
+}
+
+/* ---- the base ---- */
+
+static int read_record(struct cli_folder_plan *p)
+{
+    struct cli_entries got = {0};
+    struct vf_entry order = {.kind = VF_STAT, .path = CLI_SENT};
+    int status = cli_end_ask(p->remote, &order, &got);
+    int64_t size = status == CLI_DONE && got.v->kind == VF_FILE ? got.v->size : 0;
+    memcpy(p->record_hash, status == CLI_DONE ? got.v->hash : order.hash, VF_HASH_SIZE);
+    for (order.kind = VF_READ; order.offset < size && mu_buf_ok(&p->record);
+         order.offset += VF_PIECE_BYTES) {
+        got.count = 0;
+        if ((status = cli_end_ask(p->remote, &order, &got)) != CLI_DONE) {
+            break;
+        }
+        (void)mu_buf_append(&p->record, got.v->data, got.v->len);
+    }
+    MU_VEC_RELEASE(&got);
+    /* A damaged record is safe: a file without an entry is never overwritten. */
+    const char *at = mu_buf_str(&p->record), *end = at + p->record.len;
+    for (struct vf_entry e; vf_decode(&at, end, &e);) {
+        e.is_seed &= !is_read_only_folder(p);
+        if (!cli_scan_skips(p->folder, e.path)) {
+            MU_VEC_PUSH(&p->sent, e);
+        }
+    }
+    cli_entries_sort(&p->sent);
+    return status;
+}
+
+/* A volume is new while it has nothing, or only the empty file of make_frame(). */
+static int check_whether_new(struct cli_folder_plan *p)
+{
+    struct cli_entries top = {0};
+    if (p->sent.count > 0 || cli_end_list(p->remote, "", &top) != CLI_DONE) {
+        return p->remote->status;
+    }
+    p->merge.is_new = top.count == 0;
+    if (top.count == 1 && cli_is(p->folder, "only", top.v->path) && top.v->size == 0 &&
+        cli_end_ask(p->remote, &(struct vf_entry){.kind = VF_STAT, .path = top.v->path},
+                    &top) == CLI_DONE &&
+        top.v[1].size == 0) {
+        struct vf_entry frame = {.kind = VF_FILE, .path = top.v->path};
+        vf_set_hash(frame.hash, top.v[1].hash);
+        vf_set_hash(frame.was, top.v[1].hash);
+        MU_VEC_PUSH(&p->sent, frame);
+        p->merge.is_new = true;
+    }
+    MU_VEC_RELEASE(&top);
+    return p->remote->status;
+}
+
+/* ---- the target ---- */
+
+/* The rest of `path` below `directory`, or NULL if it is elsewhere. */
+static const char *rest_below(const char *directory, const char *path)
+{
+    if (merge_path_above(&(struct merge_paths){.v = &directory, .count = 1}, path) ==
+        NULL) {
+        return NULL;
+    }
+    path += strlen(directory);
+    return path + (path[0] == '/');
+}
+
+/* What a value of --overwrite names below the folder, or NULL. */
+static const char *overwritten_path(struct cli_folder_plan *p, const char *value)
+{
+    struct cli_end *end = &p->scan->end;
+    const char *mount = cli_text(p->folder, "source");
+    if (value[0] == '\0') {
+        return NULL; /* an unset variable of a script must not stand for everything */
+    }
+    if (value[0] == '/') {
+        mount = cli_end_join(end, end->folder, cli_text(p->folder, "only"));
+    } else if (rest_below(".", value) == NULL && rest_below("..", value) == NULL &&
+               rest_below("~", value) == NULL) {
+        value = cli_end_join(end, ".", value);
+    }
+    size_t len = strlen(value);
+    value = mu_arena_memdup(&end->arena, value, len - (len > 1 && value[len - 1] == '/'));
+    return rest_below(value, mount) != NULL ? "" : rest_below(mount, value);
+}
+
+static void read_overwrites(struct cli_folder_plan *p)
+{
+    for (size_t i = 0; i < p->s->args.values.count; i++) {
+        const struct cli_option_value *given = &p->s->args.values.v[i];
+        const char *path =
+            given->option == CLI_OVERWRITE_PATH ? overwritten_path(p, given->text) : NULL;
+        const struct cli_entries *const lists[] = {&p->scan->entries, &p->sent};
+        for (size_t k = 0; path != NULL && k < MU_COUNT_OF(lists); k++) {
+            for (size_t at = 0; at < lists[k]->count; at++) {
+                const char *file = lists[k]->v[at].path;
+                if (rest_below(path, file) != NULL &&
+                    !cli_scan_only_fills(p->scan, p->folder, file)) {
+                    (void)json_object_set_new_nocheck(p->overwrites, given->text,
+                                                      json_true());
+                    break;
+                }
+            }
+        }
+        if (path != NULL) {
+            MU_VEC_PUSH(&p->merge.overwritten, path);
+        }
+    }
+}
+
+static bool has_file_below(const struct cli_entries *all, const char *directory)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->v[i].kind != VF_DIRECTORY &&
+            rest_below(directory, all->v[i].path) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A pipeline that has not installed its dependencies must neither delete the deployed
+ * ones nor run new code on them. Docker leaves empty directories as mount points. */
+static void read_listed(struct cli_folder_plan *p)
+{
+    const char *path;
+    const json_t *unused;
+    json_object_foreach (json_object_get(p->folder, "listed"), path, unused) {
+        if (is_read_only_folder(p) ||
+            (path[0] != '\0' && cli_scan_skips(p->folder, path))) {
+            continue;
+        }
+        MU_VEC_PUSH(&p->merge.listed, path);
+        bool exists =
+            path[0] == '\0' || cli_entries_find(&p->scan->entries, path) != NULL;
+        if (!has_file_below(&p->scan->entries, path) &&
+            (!exists || has_file_below(&p->sent, path))) {
+            p->missing = path;
+        }
+    }
+}
+
+static bool is_listed_path(const struct cli_folder_plan *p, const char *path)
+{
+    return p->scan->tracked != NULL && merge_path_above(&p->merge.listed, path) != NULL &&
+           !cli_scan_only_fills(p->scan, p->folder, path);
+}
+
+/* Without git, the marks of the last deploy with git stay, until the user moves on. */
+static bool keeps_git_marks(const struct cli_folder_plan *p)
+{
+    return p->scan->tracked == NULL && !cli_has(&p->s->args, CLI_NEW_ORIGIN);
+}
+
+static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
+{
+    const struct vf_entry *sent = cli_entries_find(&p->sent, e.path);
+    bool is_file = e.kind != VF_DIRECTORY, is_listed = is_listed_path(p, e.path);
+    e.is_fill = is_file && cli_scan_only_fills(p->scan, p->folder, e.path);
+    e.is_seed = is_file && !is_listed && !is_read_only_folder(p) &&
+                json_object_get(p->scan->ignored, e.path) != NULL;
+    e.is_tracked = is_listed || json_object_get(p->scan->tracked, e.path) != NULL;
+    if (p->scan->tracked == NULL && sent != NULL) {
+        e.is_seed = sent->is_seed;
+        e.is_tracked = sent->is_tracked && keeps_git_marks(p);
+    }
+    e.is_extra |= e.is_fill;
+    cli_owner_apply(p->folder, &e);
+    MU_VEC_PUSH(&p->merge.target, e);
+}
+
+static void add_deletion(struct cli_folder_plan *p, struct vf_entry e)
+{
+    vf_set_hash(e.hash, VF_ABSENT);
+    MU_VEC_PUSH(&p->merge.target, e);
+}
+
+/* A checkout may lack a file that nobody has deleted: a fresh clone has no uploads. So
+ * where a service may write, only git can tell that a file has left the release. A
+ * missing or empty directory deletes nothing. */
+static void add_deletions(struct cli_folder_plan *p)
+{
+    struct cli_entries untracked = {0};
+    for (size_t i = 0; p->scan->file_count > 0 && i < p->sent.count; i++) {
+        const struct vf_entry *e = &p->sent.v[i];
+        if (cli_entries_find(&p->scan->entries, e->path) != NULL) {
+            continue;
+        }
+        bool is_deletable = !cli_scan_omits(p->scan, e->path);
+        if (is_read_only_folder(p)) {
+            add_deletion(p, *e);
+        } else if (is_listed_path(p, e->path)) {
+            if (is_deletable && (e->is_tracked || merge_path_above(&p->merge.overwritten,
+                                                                   e->path) != NULL)) {
+                add_deletion(p, *e);
+            }
+        } else if (is_deletable && e->is_tracked) {
+            MU_VEC_PUSH(&untracked, *e);
+        }
+    }
+    cli_scan_drop_ignored(p->scan, &untracked);
+    for (size_t i = 0; i < untracked.count; i++) {
+        add_deletion(p, untracked.v[i]);
+    }
+    MU_VEC_RELEASE(&untracked);
+}
+
+static void choose_target(struct cli_folder_plan *p)
+{
+    for (size_t i = 0; p->scan->file_count > 0 && i < p->scan->entries.count; i++) {
+        add_scanned(p, p->scan->entries.v[i]);
+    }
+    add_deletions(p);
+    cli_entries_sort(
+        &(struct cli_entries){.v = p->merge.target.v, .count = p->merge.target.count});
+    for (size_t i = 0; i < p->sent.count; i++) {
+        if (merge_find(&p->merge.target, p->sent.v[i].path) == NULL) {
+            MU_VEC_PUSH(&p->kept, p->sent.v[i]);
+        }
+    }
+}
+
+/* ---- the volume ---- */
+
+static bool has_same_rights(const struct vf_entry *a, const struct vf_entry *b)
+{
+    return ((a->mode ^ b->mode) & 0777) == 0 && a->uid == b->uid && a->gid == b->gid;
+}
+
+/* The merge itself reads only what the release changes. */
+static void add_own_questions(struct cli_folder_plan *p)
+{
+    for (size_t i = 0; i < p->merge.target.count; i++) {
+        const struct vf_entry *e = &p->merge.target.v[i],
+                              *sent = cli_entries_find(&p->sent, e->path);
+        if (sent != NULL && ((p->reads_all && !e->is_fill) || !has_same_rights(e, sent) ||
+                             sent->offset != (e->mode & S_IXUSR))) {
+            merge_ask(&p->merge, e->path);
+        }
+    }
+    for (size_t i = 0; i < p->kept.count; i++) {
+        const struct vf_entry *e = &p->kept.v[i];
+        if (!e->is_extra || e->is_tracked || is_listed_path(p, e->path)) {
+            merge_ask(&p->merge, e->path);
+        }
+    }
+}
+
+/* In one request, a look at the top directory marks the end of each listing. */
+static int
+ask_volume(struct cli_folder_plan *p, const struct vf_entry *questions, size_t count)
+{
+    struct cli_entries got = {0};
+    for (size_t i = 0; i < count; i++) {
+        cli_end_queue(p->remote, &questions[i]);
+        if (questions[i].kind == VF_LIST) {
+            cli_end_queue(p->remote, &(struct vf_entry){.kind = VF_STAT});
+        }
+    }
+    int status = cli_end_collect(p->remote, &got);
+    size_t done = 0;
+    for (size_t i = 0; i < got.count && done < count; i++) {
+        if (got.v[i].path[0] != '\0' || questions[done].kind == VF_STAT) {
+            merge_learn(&p->merge, &questions[done], got.v[i]);
+        }
+        done += got.v[i].path[0] == '\0' || questions[done].kind == VF_STAT;
+    }
+    MU_VEC_RELEASE(&got);
+    if (status == CLI_DONE && done < count) {
+        cli_error(p->s, "The agent's response is incomplete.");
+        return CLI_FAILED;
+    }
+    return status;
+}
+
+static int run_merge(struct cli_folder_plan *p)
+{
+    const struct merge_entries *questions = &p->merge.questions;
+    int status = CLI_DONE;
+    while (status == CLI_DONE && !merge_decide(&p->merge)) {
+        for (size_t i = 0; p->remote->volume == NULL && i < questions->count; i++) {
+            merge_learn(&p->merge, &questions->v[i],
+                        (struct vf_entry){.kind = VF_OTHER, .hash = VF_ABSENT});
+        }
+        for (size_t i = 0;
+             p->remote->volume != NULL && status == CLI_DONE && i < questions->count;
+             i += QUESTIONS_MAX) {
+            size_t left = questions->count - i;
+            status = ask_volume(p, questions->v + i,
+                                left < QUESTIONS_MAX ? left : QUESTIONS_MAX);
+        }
+    }
+    return status;
+}
+
+/* ---- owners, modes and moves ---- */
+
+static void copy_rights(struct vf_entry *to, const struct vf_entry *from)
+{
+    to->mode = from->mode;
+    to->uid = from->uid;
+    to->gid = from->gid;
+}
+
+/* Whether the project has changed the path's owner or mode, and no service has. What
+ * differs between two checkouts of one commit does not count. */
+static bool has_new_rights(const struct cli_folder_plan *p,
+                           const struct vf_entry *e,
+                           const struct merge_step *step,
+                           const struct stat *checkout)
+{
+    const struct vf_entry *sent = step->base, *v = step->found;
+    if (sent == NULL || v == NULL || (sent->mode == 0 && !is_read_only_folder(p)) ||
+        e->kind == VF_LINK || v->kind != e->kind || has_same_rights(e, sent) ||
+        has_same_rights(e, v)) {
+        return false;
+    }
+    bool is_of_checkout = e->uid == checkout->st_uid && e->gid == checkout->st_gid;
+    bool is_untouched = has_same_rights(v, sent) || is_read_only_folder(p);
+    return is_untouched && !(is_of_checkout && cli_mode_may_stay(v->mode, e->mode));
+}
+
+/* Not for a script, because a shell reads it while it runs. */
+static bool is_written_in_place(const struct cli_folder_plan *p, const struct vf_entry *e)
+{
+    const char *ending = strrchr(e->path, '.');
+    return json_object_get(json_object_get(p->folder, "writtenFiles"), e->path) != NULL &&
+           (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
+}
+
+static void plan_move(struct cli_folder_plan *p,
+                      struct vf_entry *e,
+                      const struct merge_step *step,
+                      const struct stat *checkout)
+{
+    const struct vf_entry *sent = step->base, *v = step->found != NULL ? step->found : e;
+    const struct vf_entry *known = sent != NULL && sent->mode != 0 ? sent : e;
+    e->is_in_place = is_written_in_place(p, e);
+    e->is_seed &= !is_read_only_folder(p);
+    e->offset = sent != NULL ? sent->offset : e->mode;
+    bool has_new_mode = e->kind == VF_FILE && ((e->offset ^ e->mode) & S_IXUSR) != 0;
+    bool gets_rights = has_new_rights(p, e, step, checkout);
+    bool is_there = is_hash(v->hash, e->hash) && !is_hash(e->hash, VF_ABSENT);
+    if (step->outcome != MERGE_WRITE && !(is_there && (has_new_mode || gets_rights))) {
+        /* The manifest keeps the rights that were sent, unless the new ones are there. */
+        copy_rights(e, has_new_mode || has_same_rights(e, v) ? e : known);
+        return;
+    }
+    struct vf_entry move = *e;
+    vf_set_hash(move.was, is_hash(v->hash, VF_BLOCKED) ? VF_ABSENT : v->hash);
+    move.is_extra = move.is_tracked = move.is_seed = move.is_open = move.is_text = false;
+    /* For a new mode or owner, no service must lose a file that it has open. */
+    move.is_in_place |= is_there;
+    if (v->kind == e->kind && !gets_rights) {
+        /* The service may have taken the file over. */
+        move.uid = v->uid;
+        move.gid = v->gid;
+        e->uid = known->uid;
+        e->gid = known->gid;
+    }
+    MU_VEC_PUSH(&p->moves, move);
+}
+
+/* The entry stays, so that the checkout that has the file can still update it, or can
+ * see that it has filled the volume with it. */
+static void plan_kept(struct cli_folder_plan *p, struct vf_entry *e)
+{
+    const struct vf_entry *v = merge_find(&p->merge.found, e->path);
+    bool is_gone =
+        v != NULL && (is_hash(v->hash, VF_ABSENT) || is_hash(v->hash, VF_BLOCKED));
+    /* An interrupted deploy leaves two versions in the entry. */
+    if (v != NULL && is_hash(v->hash, e->hash)) {
+        memcpy(e->was, e->hash, VF_HASH_SIZE);
+    }
+    /* The entry of an ignored file keeps an upload from returning after the service has
+     * deleted it. */
+    vf_set_hash(e->hash, is_gone && (!e->is_extra || e->is_tracked) ? VF_ABSENT : e->was);
+    /* Nobody expects a file to go that only filled the volume. */
+    bool was_released =
+        p->scan->tracked != NULL ? e->is_seed && !e->is_extra : !e->is_seed;
+    bool is_expected = e->is_tracked || is_listed_path(p, e->path) ||
+                       (was_released && p->scan->file_count > 0);
+    if (is_expected && v != NULL && !is_gone && v->kind != VF_DIRECTORY) {
+        MU_VEC_PUSH(&p->leftovers, *e);
+    }
+    /* If git knows that the path is gone, it is ignored now, and so the service's. */
+    e->is_tracked &=
+        p->scan->tracked != NULL ? cli_scan_omits(p->scan, e->path) : keeps_git_marks(p);
+}
+
+int cli_folder_plan_make(struct cli_folder_plan *p)
+{
+    p->record.max = VF_ANSWER_MAX;
+    p->merge.is_new = p->remote->volume == NULL;
+    int status = p->merge.is_new ? CLI_DONE : read_record(p);
+    if (status == CLI_DONE && !p->merge.is_new && p->scan->file_count > 0) {
+        status = check_whether_new(p);
+    }
+    read_overwrites(p);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    p->merge.base = (struct merge_entries){.v = p->sent.v, .count = p->sent.count};
+    read_listed(p);
+    choose_target(p);
+    add_own_questions(p);
+    status = run_merge(p);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    struct stat checkout = {0};
+    (void)stat(cli_text(p->folder, "project"), &checkout); /* or else it is root's */
+    for (size_t i = 0; i < p->merge.target.count; i++) {
+        plan_move(p, &p->merge.target.v[i], &p->merge.steps[i], &checkout);
+    }
+    for (size_t i = 0; i < p->kept.count; i++) {
+        plan_kept(p, &p->kept.v[i]);
+    }
+    for (size_t i = 0; keeps_git_marks(p) && !is_read_only_folder(p) && i < p->sent.count;
+         i++) {
+        p->lacks_git |= p->sent.v[i].is_tracked && p->moves.count > 0;
+    }
+    return CLI_DONE;
+}
+
+void cli_folder_plan_encode(const struct cli_folder_plan *p,
+                            bool is_done,
+                            struct mu_buf *out)
+{
+    const struct merge_entries *target = &p->merge.target;
+    MU_AUTO_BUF(extras, VF_ANSWER_MAX);
+    for (size_t i = 0; i < target->count + p->kept.count; i++) {
+        const struct vf_entry *e =
+            i < target->count ? &target->v[i] : &p->kept.v[i - target->count];
+        struct vf_entry line = {.kind = e->kind,
+                                .path = e->path,
+                                .is_in_place = e->is_in_place,
+                                .is_extra = e->is_extra,
+                                .is_tracked = e->is_tracked,
+                                .is_seed = e->is_seed,
+                                .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
+        const struct vf_entry *sent = cli_entries_find(&p->sent, e->path);
+        copy_rights(&line, is_done || sent == NULL ? e : sent);
+        vf_set_hash(line.hash, e->hash);
+        vf_set_hash(line.was, is_done ? e->hash : e->was);
+        if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
+            vf_encode(&line, e->is_extra ? &extras : out);
+        }
+    }
+    (void)mu_buf_append(out, mu_buf_str(&extras), extras.len);
+}
+
+void cli_folder_plan_release(struct cli_folder_plan *p)
+{
+    merge_release(&p->merge);
+    MU_VEC_RELEASE(&p->merge.target);
+    MU_VEC_RELEASE(&p->merge.listed);
+    MU_VEC_RELEASE(&p->merge.overwritten);
+    MU_VEC_RELEASE(&p->sent);
+    MU_VEC_RELEASE(&p->kept);
+    MU_VEC_RELEASE(&p->leftovers);
+    MU_VEC_RELEASE(&p->moves);
+    mu_buf_release(&p->record);
+}

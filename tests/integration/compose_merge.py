@@ -1,0 +1,217 @@
+"""A deploy does to a writable bind mount what `git pull` does. The tests play the service, with real databases in its volume. Run under with-dockerd."""
+import contextlib
+import os
+import shutil
+import sqlite3
+import subprocess
+
+import cluster
+from cluster import Cluster, check, wait
+from compose_data import Shop, service
+from projects import has
+from volume_files import directory, put, texts
+
+
+class Site(Shop):
+    def __init__(self, c, files, **options):
+        super().__init__(c)
+        self.mount(**options)
+        put(self.dir, files)
+        self.git("init")
+        self.git("add", "-A")
+
+    def mount(self, **options):
+        self.define(web=service("./app:/app", deploy={"replicas": 0}, **{"x-muster": {"mounts": {"/app": options}}}))
+
+    @property
+    def volume(self):
+        return directory(self.c, "dir-")
+
+    def bytes(self):
+        return {str(p.relative_to(self.volume)): p.read_bytes() for p in self.volume.rglob("*") if p.is_file()}
+
+    def refuses(self, *expected, flags=""):
+        before = self.bytes()
+        said = self.up(*expected, flags=f"-f compose.yaml {flags}", code=5)
+        check(self.bytes() == before, "a refused deploy changes no file", said)
+        return said
+
+    def overwrite(self, path, *expected, code=0):
+        return self.up(*expected, flags=f"-f compose.yaml --overwrite={path}", code=code)
+
+
+def connect(path, *rows):
+    db = sqlite3.connect(path, isolation_level=None)
+    db.executescript("pragma journal_mode=wal; create table if not exists orders(name)")
+    db.executemany("insert into orders values (?)", [(row,) for row in rows])
+    return db
+
+
+def leave_log(path, row):
+    """Add the row as a process that is then killed, so that only the log has it."""
+    script = "import os, sqlite3, sys; db = sqlite3.connect(sys.argv[1]); db.execute('insert into orders values (?)', sys.argv[2:]); db.commit(); os._exit(0)"
+    subprocess.run(["python3", "-c", script, path, row], check=True)
+
+
+def rows(path):
+    with contextlib.closing(connect(path)) as db:
+        return [row for row, in db.execute("select name from orders")]
+
+
+def files_outside_git_fill_only_a_new_volume():
+    with Cluster() as c:
+        r = Site(c, {".gitignore": "*.jpg\nvendor\n", "app/index": "1", "app/logo.jpg": "first", "app/vendor/lib": "1"}, sendIgnored=True)
+        r.write("app/notes", "first")
+        r.up()
+        has(texts(r.volume), {"index": "1", "logo.jpg": "first", "vendor/lib": "1", "notes": "first"}, "a new volume gets all files")
+        put(r.volume, {"notes": "service", "index.log": "service", ".env": "service", "uploads/a": "service"})
+        put(r.dir, {"app/index": "2", "app/.env.example": "1", "app/uploads/.gitkeep": ""})
+        r.git("add", "app/index", "app/.env.example", "app/uploads")
+        r.up()
+        has([texts(r.volume)[name] for name in ("index", ".env.example", "notes")], ["2", "1", "service"], "tracked files need no flag beside the service's files")
+
+        for name, advice in ("notes", "git add"), ("report.php", "git add"), ("logo.jpg", '["logo.jpg"]'), ("vendor/deep/new", '["vendor"]'):
+            r.write(f"app/{name}", "laptop")
+            r.refuses(f"./app/{name}", advice, flags="--force --overwrite=app")
+            (r.dir / "app" / name).unlink()
+        shutil.rmtree(r.dir / ".git")
+        r.write("app/app.db", "laptop")
+        r.refuses("--new-origin", flags="--force")
+
+
+def listed_paths_follow_the_release():
+    with Cluster() as c:
+        r = Site(c, {".gitignore": "vendor\nuploads\n", "app/index": "1", "app/vendor/a/old": "1", "app/vendor/b": "1", "app/uploads/1": "photo", "app/uploads/2": "photo"},
+                 sendIgnored=["vendor", "uploads"])
+        r.up()
+        first = texts(r.volume)
+        shutil.rmtree(r.dir / "app/vendor")
+        r.refuses("lists ./app/vendor")
+        r.write("app/vendor/b", "2")
+        r.up("- vendor/a/old")
+        check(texts(r.volume)["vendor/b"] == "2" and not (r.volume / "vendor/a").exists(), "a removed dependency is removed", texts(r.volume))
+        r.run("app rollback shop/web", 0)
+        has(texts(r.volume), first, "a rollback brings it back")
+
+        put(r.volume, {"uploads/2027/3": "visitor"})
+        (r.dir / "app/uploads/1").unlink()
+        r.refuses("would delete files in ./app/uploads")
+        r.mount(sendIgnored=["vendor"])
+        r.up()
+        has({name for name in texts(r.volume) if "uploads" in name}, {"uploads/1", "uploads/2", "uploads/2027/3"}, "an unlisted path becomes the service's")
+
+
+def a_conflict_and_a_hand_edit_can_be_resolved():
+    with Cluster() as c:
+        r = Site(c, {"app/my settings": "1", "app/index": "1", "app/gone": "1"})
+        r.up()
+        put(r.volume, {"my settings": "service", "index": "by hand", "upload": "visitor"})
+        (r.volume / "gone").unlink()
+        said = r.run("compose diff", 0, "edited in the cluster", "./app/index", "./app/gone (deleted)")
+        check("upload" not in said, "the service's own files are no edits", said)
+        r.write("app/my settings", "merged")
+        r.refuses("--overwrite='./app/my settings'", flags="--force")
+        r.refuses("my settings", flags="--overwrite=./app/index")
+        r.finish(r.start("apply", "-f", "compose.yaml", "--overwrite=./app/my settings"), 0)
+        has(texts(r.volume), {"my settings": "merged", "index": "by hand", "upload": "visitor"}, "only the named file is replaced")
+        for path in "./app/upload", "./ap", "''":
+            r.overwrite(path, "names no file", code=1)
+        r.overwrite("app/")
+        has(texts(r.volume), {"my settings": "merged", "index": "1", "gone": "1", "upload": "visitor"}, "a directory names the release's files in it")
+
+
+def sqlite_keeps_its_rows():
+    with Cluster() as c:
+        r = Site(c, {".gitignore": "ignored.db\n", "app/index": "1"})
+        connect(r.dir / "app/tracked.db", "seed").close()
+        r.git("add", "-A")
+        r.up()
+        connect(r.dir / "app/tracked.db", "second seed").close()
+        r.up()
+        served = connect(r.volume / "tracked.db", "order")
+        r.run("app rollback shop/web", 0, "tracked.db stays")
+        connect(r.dir / "app/tracked.db", "laptop").close()
+        r.refuses("open for writing")
+        served.close()
+        has(rows(r.volume / "tracked.db"), ["seed", "second seed", "order"], "neither a rollback nor a deploy replaces a database under its log")
+
+        r.overwrite("./app/tracked.db")
+        leave_log(r.volume / "tracked.db", "last order")
+        connect(r.dir / "app/tracked.db", "again").close()
+        r.refuses("may have the service's newest data")
+        r.git("rm", "-f", "--cached", "app/tracked.db")
+        r.write(".gitignore", "*.db\n")
+
+        for place in r.volume, r.dir / "app":
+            connect(place / "ignored.db", place.name).close()
+        leave_log(r.dir / "app/ignored.db", "laptop")
+        r.refuses("neither tracks nor ignores", "ignored.db-wal")
+        r.git("add", "-A")
+        check("volume copy" not in r.refuses("./app/ignored.db-wal may be a log"), "no hint leads to a copy of the log")
+        shutil.rmtree(r.dir / ".git")
+        r.refuses("ignored.db", flags="--new-origin")
+        has([rows(r.volume / "ignored.db"), rows(r.volume / "tracked.db")[-1]], [[r.volume.name], "last order"], "both databases have the service's rows")
+
+
+@contextlib.contextmanager
+def redis(place):
+    def ask(*words):
+        return subprocess.run(["redis-cli", "-s", socket, *words], capture_output=True, text=True).stdout.strip()
+    socket = f"/tmp/redis-{os.getpid()}.sock"
+    with subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", socket, "--dir", place, "--appendonly", "yes"], stdout=subprocess.DEVNULL) as server:
+        try:
+            wait(lambda: ask("ping") == "PONG", "Redis has started")
+            yield ask
+        finally:
+            server.terminate()
+
+
+def redis_keeps_its_keys():
+    with Cluster() as c:
+        r = Site(c, {"app/README": "data"})
+        r.up()
+        with redis(r.volume) as ask:
+            ask("set", "order", "real")
+        with redis(r.dir / "app") as ask:
+            ask("set", "order", "test")
+        r.refuses("neither tracks nor ignores")
+        r.git("add", "-A")
+        r.refuses("The service has changed")
+        r.git("rm", "-rf", "--cached", "app")
+        put(r.dir, {".gitignore": "*.rdb\nappendonlydir\n", "app/README": "more data"})
+        r.git("add", "-A")
+        r.up()
+        shutil.rmtree(r.dir / ".git")
+        r.refuses("The service has changed", flags="--new-origin")
+        with redis(r.volume) as ask:
+            has((ask("get", "order"), (r.volume / "README").read_text()), ("real", "more data"), "the key stays, and the tracked file arrives")
+
+
+def a_directory_gets_its_owner():
+    def owners():
+        return r.run("compose exec db stat -c %u:%g /dumps /site/cache /site /rows", 0).split()
+
+    def define(owner, **more):
+        mounts = {"/dumps": {"owner": owner}, "/site/cache": {"owner": owner}, "/rows": {"owner": owner}}
+        r.define(db=service("./dumps:/dumps", "./site:/site", "./site/cache:/site/cache", "./rows:/rows", **{"x-muster": {"release": {"watchSeconds": 0}, "mounts": mounts}}, **more))
+    with Cluster() as c:
+        r = Shop(c)
+        put(r.dir, {"dumps/.gitkeep": "", "site/index": "1"})
+        define("999:998")
+        r.up()
+        has(owners(), ["999:998", "999:998", "0:0", "999:998"], "new directories have the owner")
+        r.run("compose diff", 0)
+        define(70)
+        r.run("compose diff", 7, "./rows gets the owner 70:70")
+        r.up()
+        has(owners(), ["70:70", "70:70", "0:0", "70:70"], "deployed directories get another one")
+        define("postgres")
+        r.up("'owner' with numbers", code=1)
+        define(70, user="2000")
+        r.up("belongs to the user of 'db'", code=1)
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
+                 redis_keeps_its_keys, a_directory_gets_its_owner)
