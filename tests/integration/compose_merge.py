@@ -135,6 +135,12 @@ def sqlite_keeps_its_rows():
         served.close()
         has(rows(r.volume / "tracked.db"), ["seed", "second seed", "order"], "neither a rollback nor a deploy replaces a database under its log")
 
+        shutil.copy(r.volume / "tracked.db", r.dir / "app")  # as in the checkout of the old server
+        r.up()
+        r.git("checkout", "app/tracked.db")
+        r.refuses("The service has changed")
+
+        connect(r.dir / "app/tracked.db", "laptop").close()
         r.overwrite("./app/tracked.db")
         leave_log(r.volume / "tracked.db", "last order")
         connect(r.dir / "app/tracked.db", "again").close()

@@ -411,9 +411,14 @@ static void record_step(struct merge *m, size_t index)
     bool wins = !e->is_fill && merge_path_above(&m->overwritten, e->path) != NULL;
     bool is_there = is_equal(now, e->hash);
     vf_set_hash(e->was, is_equal(now, base->hash) ? base->hash : base->was);
-    if (step->outcome == MERGE_WRITE || (step->outcome == MERGE_NOTHING && is_there)) {
-        /* The service had this version first, and the release has only a copy of it. */
-        bool is_copy = is_there && !is_equal(e->was, now) && vf_is_content(now);
+    /* The service had this version first, and the release has only a copy of it. */
+    bool is_copy = is_there && !is_equal(e->was, now) && vf_is_content(now);
+    /* A database that the service has changed stays changed. Otherwise, after a deploy
+     * from the old server, the committed version would replace it. */
+    bool stays_changed =
+        is_copy && !wins && step->base != NULL && may_be_database(step->found);
+    if (step->outcome == MERGE_WRITE ||
+        (step->outcome == MERGE_NOTHING && is_there && !stays_changed)) {
         e->is_seed |= !wins && (is_copy || (base->is_seed && is_as_sent(base, e->hash)));
         /* After a crash, an entry with one version would pass for finished. */
         if (step->outcome == MERGE_WRITE && (wins || is_equal(e->was, e->hash))) {
