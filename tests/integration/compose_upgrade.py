@@ -39,6 +39,10 @@ services:
   once: {<<: *probe, command: ready once, restart: "no"}
   seed: {<<: *probe, command: see seed ls /conf}
 """
+SITE = """
+services:
+  web: {image: probe, command: ready web, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./app:/app"], x-muster: {mounts: {/app: {sendIgnored: [vendor]}}}}
+"""
 # The peer's name is in no definition, so only the hosts can tell of these calls.
 CALLER = """
 services:
@@ -123,6 +127,31 @@ def projects_pass_an_upgrade():
         check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
 
 
+def a_writable_mount_passes_an_upgrade():
+    def served():
+        check(site.command(NEW, "compose", "-p", site.name, "exec", "-T", "web", "sh", "-c", "cd /app; grep -r . *") == 0, "the files can be read", site.said)
+        return sorted(site.said.split())
+
+    def up(binary, *options):
+        return site.command(binary, "compose", "-p", site.name, "up", "--wait", *options)
+
+    with old_host() as c, Project("site", c) as site:
+        for name, text in {"compose.yaml": SITE, ".gitignore": "vendor", "app/index": "1", "app/upload": "1", "app/vendor/old": "1", "app/vendor/lib": "1"}.items():
+            site.write(name, text)
+        site.command("sh", "-c", "git init -q && git add app/index")
+        check(up(upgrade_kit.OLD) == 0, "the old release deploys", site.said)
+        upgrade(c)
+        before, files = containers(site), served()
+        check(up(upgrade_kit.OLD) == 0 and up(NEW) == 0 and containers(site) == before, "an unchanged deploy of either CLI restarts nothing", site.said)
+        site.write("app/upload", "laptop")
+        check(up(upgrade_kit.OLD) != 0 and "/muster/client" in site.said, "the old CLI is told how to update", site.said)
+        check(up(NEW) != 0 and "git add" in site.said and served() == files, "neither CLI sends the untracked file", site.said)
+        site.command("rm", "app/upload", "app/vendor/old")
+        site.write("app/index", "2")
+        check(up(NEW) == 0 and served() == ["index:2", "upload:1", "vendor/lib:1", "vendor/old:1"], "no deploy deletes what the old release sent without git", site.said)
+        check(up(NEW, "--overwrite=./app/vendor") == 0 and served() == ["index:2", "upload:1", "vendor/lib:1"], "the user can give a listed path to the release", site.said)
+
+
 def projects_that_call_each_other_lose_no_request():
     def reaches(p, other):
         status = p.command(NEW, "compose", "-p", p.name, "exec", "-T", "web", "sh", "-c", f"wget -qO- web.{other.name}.muster 2>&1")
@@ -202,4 +231,4 @@ def an_old_password_needs_https_with_the_next_change():
 
 
 if __name__ == "__main__":
-    cluster.main(projects_pass_an_upgrade, projects_that_call_each_other_lose_no_request, an_old_password_needs_https_with_the_next_change)
+    cluster.main(projects_pass_an_upgrade, a_writable_mount_passes_an_upgrade, projects_that_call_each_other_lose_no_request, an_old_password_needs_https_with_the_next_change)

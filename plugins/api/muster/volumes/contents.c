@@ -9,6 +9,7 @@
 #include "apps/home_keys.h"
 #include "apps/local_volume.h"
 #include "containers/volume_files.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "master/agents.h"
@@ -57,6 +58,24 @@ static const char *veto_late_answer(void *arg, struct mu_http_exchange *x)
                  "the request, so the app may lack its changes. Try again";
 }
 
+/* A CLI before 0.7.0 sends a laptop's untracked files into a service's data. Each of its
+ * deploys first writes a stage or the manifest. */
+static bool is_upload_of_old_cli(const struct mu_http_request *req)
+{
+    static const char old_cli[] = "muster/0.6.";
+    const char *client =
+        mu_http_header_get(req->headers, req->header_count, "User-Agent");
+    if (client == NULL || strncmp(client, old_cli, strlen(old_cli)) != 0) {
+        return false;
+    }
+    bool is_upload = strstr(req->query, "stage=") != NULL;
+    const char *at = req->body, *end = at + req->body_len;
+    for (struct vf_entry e; !is_upload && vf_decode(&at, end, &e);) {
+        is_upload = e.kind == VF_FILE && strcmp(e.path, PLUG_SENT) == 0;
+    }
+    return is_upload;
+}
+
 void mst_on_volume_files(void *arg,
                          struct mu_http_exchange *x,
                          const struct mu_http_request *req)
@@ -76,6 +95,13 @@ void mst_on_volume_files(void *arg,
         mst_refuse(m, x, 409,
                    "A move, a restore or a backup has stopped the instance. Try again "
                    "when 'muster volume backups' shows that it has finished.");
+    } else if (v != NULL && is_upload_of_old_cli(req)) {
+        mst_refuse(
+            m, x, 409,
+            "This CLI is too old to change a bind mount's volume, because it can replace "
+            "a service's data. "
+            "Download the cluster's own: curl --fail -o muster "
+            "\"$MUSTER_URL/muster/client?machine=$(uname -m)\" && chmod +x muster");
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
         mst_pass_with_veto(m, x, v->agent_id, NULL, veto_late_answer);
     }
