@@ -61,7 +61,9 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
             cli_hint(
                 s,
                 "Warning: The volume %s starts without the data of Docker's volume %s on "
-                "this machine. 'muster volume copy --replace' brings files in.",
+                "this machine. To bring it in, run 'docker compose stop', 'muster "
+                "compose "
+                "stop' and 'muster compose import-data'.",
                 cli_text(fresh, name), name);
         }
     }

@@ -11,6 +11,7 @@
 #include "cli/compose/copy.h"
 #include "cli/compose/exec.h"
 #include "cli/compose/images.h"
+#include "cli/compose/import_data.h"
 #include "cli/compose/lists.h"
 #include "cli/compose/logs.h"
 #include "cli/compose/maintenance.h"
@@ -62,6 +63,7 @@ static const struct verb_row {
     {"maintenance", verb_maintenance, NEEDS_PROJECT},
     {"backup", verb_backup, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
     {"restore", verb_restore, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
+    {"import-data", verb_import_data, NEEDS_FILE | TAKES_SERVICES},
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"variables", verb_variables, NEEDS_PROJECT | HAS_JSON},

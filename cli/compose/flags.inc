@@ -147,6 +147,10 @@ VERB_FLAG(VERB_CAP_ADD, "cap-add", 0, "NAME", CLI_TEXT,
           "Add a capability. Can be repeated.")
 VERB_FLAG(VERB_CAP_DROP, "cap-drop", 0, "NAME", CLI_TEXT,
           "Drop a capability. Can be repeated.")
+VERB_FLAG(VERB_REPLACE_DATA, "replace", 0, NULL, CLI_NOTHING,
+          "Replace volumes that already have data. Their hosts retain that data.")
+VERB_FLAG(VERB_OLD_PROJECT, "from", 0, "PROJECT", CLI_TEXT,
+          "The project's name in Docker Compose, if it differs from that in the cluster.")
 VERB_FLAG(VERB_NO_BUILDABLE, "ignore-buildable", 0, NULL, CLI_NOTHING,
           "Skip services that have 'build'.")
 VERB_FLAG(VERB_MAY_FAIL, "ignore-pull-failures", 0, NULL, CLI_NOTHING,

@@ -274,6 +274,22 @@ const struct cli_command cli_area_compose[] = {
                             CLI_DETACH,
                             VERB_WAIT_TIMEOUT),
      VERB},
+    {.name = "compose import-data",
+     .arguments = "[SERVICE...]",
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .summary = "copy the project's data from Docker Compose into the cluster",
+     .text = "Run it as root on the old server. It copies named volumes, anonymous "
+             "volumes and writable relative bind mounts with their owners, verifies the "
+             "copy, and never changes the source. The project must be deployed and "
+             "stopped in the cluster.\n\n"
+             "  docker compose stop\n"
+             "  muster compose up -d && muster compose stop\n"
+             "  sudo -E muster compose import-data --replace\n"
+             "  muster compose start",
+     .options = CLI_OPTIONS(VERB_REPLACE_DATA, VERB_OLD_PROJECT),
+     VERB},
     {.name = "compose pull",
      .arguments = "[SERVICE...]",
      .most = CLI_ANY_NUMBER,

@@ -47,6 +47,7 @@ scripts = [
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
     ['compose_identity', 1200, 'root docker long', {'release': previous_release}],
+    ['compose_import', 300, 'root docker'],
     ['compose_idle', 600, 'root docker'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
     ['image_table', 1800, 'root docker'],

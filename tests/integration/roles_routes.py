@@ -196,6 +196,7 @@ POST /muster/images <manifest =400
 DELETE /muster/images /muster/images?name=localhost:5052/$g/web@%digest =404
 DELETE /muster/orphans/{id} =404
 POST /muster/volumes/{id}/files /muster/volumes/$volume/files =200,400
+POST /muster/volumes/{id}/replace /muster/volumes/$volume/replace =400
 DELETE /muster/volumes/{id} /muster/volumes/$volume =409
 POST /muster/backups/operations <backup =409
 DELETE /muster/backups/operations/{id} =404

@@ -53,6 +53,7 @@ muster_api_sources = muster_api_pure + files(
     'verdict/causes.c',
     'verdict/exposure.c',
     'verdict/findings.c',
+    'volumes/codec_replace.c',
     'volumes/contents.c',
     'volumes/delete.c',
     'volumes/inventory.c',

@@ -32,6 +32,7 @@
 #include "master/tasks.h"
 #include "master/versions.h"
 #include "releases/outcome.h"
+#include "volumes/codec_replace.h"
 #include "volumes/contents.h"
 #include "volumes/delete.h"
 #include "volumes/list.h"
@@ -80,6 +81,8 @@ static const struct endpoint of_master[] = {
     {"POST", "/muster/volumes/{id}/restore", mst_on_volume_restore,
      MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/volumes/{id}/files", mst_on_volume_files, MU_ACTION_CHANGE_APPS},
+    {"POST", "/muster/volumes/{id}/replace", mst_on_volume_replace,
+     MU_ACTION_CHANGE_APPS},
     {"DELETE", "/muster/volumes/{id}", mst_on_volume_delete, MU_ACTION_CHANGE_APPS},
     {"GET", "/muster/backup", mst_on_backup_save, MU_ACTION_CHANGE},
     {"POST", "/muster/backup", mst_on_backup_restore, MU_ACTION_CHANGE},
@@ -137,6 +140,8 @@ static const struct endpoint of_agent[] = {
     {"POST", "/muster/reboot", mst_on_reboot, MU_ACTION_CHANGE},
     {"POST", "/muster/image-facts", mst_on_local_image_facts, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/volumes/{id}/files", mst_on_local_volume_files,
+     MU_ACTION_CHANGE_APPS},
+    {"POST", "/muster/volumes/{id}/replace", mst_on_local_volume_replace,
      MU_ACTION_CHANGE_APPS},
     {"DELETE", "/muster/kept/{id}", mst_on_kept_delete, MU_ACTION_CHANGE_APPS},
 };

@@ -218,6 +218,8 @@ static const struct wording {
      OF_CLUSTER},
     {"POST", "/muster/volumes/*/files", "Files of the volume ", " were read or written",
      OF_CLUSTER},
+    {"POST", "/muster/volumes/*/replace", "The content of the volume ", " was replaced",
+     OF_CLUSTER},
     {"DELETE", "/muster/volumes/*", "The volume ", " was destroyed", OF_CLUSTER},
     {"DELETE", "/muster/orphans/*", "The orphan ", " was deleted", OF_CLUSTER},
     {"PUT", "/muster/https", "HTTPS", " was enabled", OF_CLUSTER},

@@ -231,7 +231,7 @@ void mst_on_image_facts(void *arg,
             ids.calls->grant_image(ids.instance, agents.v[wish.host], image);
         }
         mu_auto_free char *text = json_dumps(body, JSON_COMPACT);
-        mst_pass_with_body(m, x, agents.v[wish.host], text);
+        mst_pass_with_body(m, x, agents.v[wish.host], text, NULL);
     }
     mu_strings_release(&agents);
 }

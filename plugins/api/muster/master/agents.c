@@ -82,9 +82,10 @@ void mst_pass_with_veto(struct mst *m,
 void mst_pass_with_body(struct mst *m,
                         struct mu_http_exchange *x,
                         const char *agent_id,
-                        const char *body)
+                        const char *body,
+                        plug_relay_veto_cb veto)
 {
-    relay_to_agent(m, x, agent_id, NULL, NULL, body);
+    relay_to_agent(m, x, agent_id, NULL, veto, body);
 }
 
 /* A buffer that is long enough for all known paths. A longer path is treated as unknown,

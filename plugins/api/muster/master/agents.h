@@ -21,11 +21,12 @@ void mst_pass_with_veto(struct mst *m,
                         const char *agent_id,
                         const char *path,
                         plug_relay_veto_cb veto);
-/* The same with the request's own path, and another body. */
+/* The same with the request's own path, and another body. veto may be NULL. */
 void mst_pass_with_body(struct mst *m,
                         struct mu_http_exchange *x,
                         const char *agent_id,
-                        const char *body);
+                        const char *body,
+                        plug_relay_veto_cb veto);
 void mst_on_task_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req);

@@ -44,7 +44,7 @@ static bool is_held(const struct mst *m, const char *volume_id)
 
 /* The agent has carried out the orders. If the app still has the volume and nothing holds
  * it, the last copy of any move is yet to begin. A deposed leader finds no home. */
-static const char *veto_late_answer(void *arg, struct mu_http_exchange *x)
+const char *mst_volume_veto_late_answer(void *arg, struct mu_http_exchange *x)
 {
     const struct mst *m = arg;
     struct home_search s = {.volume_id = m->host->http_request_of(x)->params[0]};
@@ -76,19 +76,15 @@ static bool is_upload_of_old_cli(const struct mu_http_request *req)
     return is_upload;
 }
 
-void mst_on_volume_files(void *arg,
-                         struct mu_http_exchange *x,
-                         const struct mu_http_request *req)
+const struct mst_volume *mst_volume_find_writable(struct mst *m,
+                                                  struct mu_http_exchange *x,
+                                                  const struct mu_http_request *req,
+                                                  struct mst_inventory *all)
 {
-    struct mst *m = arg;
     struct plug_viewer viewer;
-    struct mst_inventory all;
-    if (!mst_lead(m, x, mst_on_volume_files)) {
-        return;
-    }
     mst_viewer_init(m, req, &viewer);
     const char *id = req->params[0];
-    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, id, id, &all);
+    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, id, id, all);
     if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, id) != 0)) {
         mst_refuse(m, x, 409, "Only the volume of an existing app has this route.");
     } else if (v != NULL && is_held(m, v->id)) {
@@ -103,7 +99,23 @@ void mst_on_volume_files(void *arg,
             "Download the cluster's own: curl --fail -o muster "
             "\"$MUSTER_URL/muster/client?machine=$(uname -m)\" && chmod +x muster");
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
-        mst_pass_with_veto(m, x, v->agent_id, NULL, veto_late_answer);
+        return v;
+    }
+    return NULL;
+}
+
+void mst_on_volume_files(void *arg,
+                         struct mu_http_exchange *x,
+                         const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct mst_inventory all;
+    if (!mst_lead(m, x, mst_on_volume_files)) {
+        return;
+    }
+    const struct mst_volume *v = mst_volume_find_writable(m, x, req, &all);
+    if (v != NULL) {
+        mst_pass_with_veto(m, x, v->agent_id, NULL, mst_volume_veto_late_answer);
     }
     mst_inventory_release(&all);
 }
@@ -216,6 +228,18 @@ static void on_orders_done(void *arg)
     free(j);
 }
 
+bool mst_volume_begin_job(struct mst *m, struct mu_http_exchange *x)
+{
+    if (m->is_stopping || m->has_file_job) {
+        /* One request at a time: the orders of two users must not mix, and the agent
+         * needs its other workers for launches. */
+        mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
+        return false;
+    }
+    m->has_file_job = true;
+    return true;
+}
+
 /* `first` is NULL for a volume. */
 static void begin_file_job(struct mst *m,
                            struct mu_http_exchange *x,
@@ -223,10 +247,7 @@ static void begin_file_job(struct mst *m,
                            const struct plug_first_process *first)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
-    if (m->is_stopping || m->has_file_job) {
-        /* One request at a time: the orders of two users must not mix, and the agent
-         * needs its other workers for launches. */
-        mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
+    if (!mst_volume_begin_job(m, x)) {
         return;
     }
     struct file_job *j = PLUG_NEW(struct file_job);
@@ -239,23 +260,19 @@ static void begin_file_job(struct mst *m,
     if (first != NULL) {
         j->first = *first;
     }
-    m->has_file_job = true;
     m->host->http_on_close(x, on_client_left, j);
     plug_jobs_work(&m->jobs, first != NULL ? run_orders_in_container : run_orders,
                    on_orders_done, j);
 }
 
-void mst_on_local_volume_files(void *arg,
-                               struct mu_http_exchange *x,
-                               const struct mu_http_request *req)
+char *mst_volume_find_local(struct mst *m,
+                            struct mu_http_exchange *x,
+                            bool must_be_idle,
+                            uint64_t stage)
 {
-    struct mst *m = arg;
-    struct volume_search s = {0};
-    bool must_be_idle = false;
-    if (!mst_get_flag(m, x, "idle", &must_be_idle) ||
-        !mst_get_number(m, x, "stage", INT64_MAX, &s.stage)) {
-        return;
-    }
+    const struct mu_http_request *req = m->host->http_request_of(x);
+    struct volume_search s = {.stage = stage};
+    char *directory = NULL;
     (void)m->core->query(m->core, PLUG_Q_LOCAL_VOLUME, req->params[0], on_directory, &s);
     if (s.count == 1 && must_be_idle) {
         (void)m->core->query(m->core, MU_Q_LOCAL_TASKS, NULL, on_local_task, &s);
@@ -273,10 +290,29 @@ void mst_on_local_volume_files(void *arg,
     } else if (s.task_id != NULL) {
         mst_refuse(m, x, 423, "The task %s uses the volume.", s.task_id);
     } else {
-        begin_file_job(m, x, s.directory, NULL);
+        directory = plug_strdup(s.directory);
     }
     free(s.directory);
     free(s.task_id);
+    return directory;
+}
+
+void mst_on_local_volume_files(void *arg,
+                               struct mu_http_exchange *x,
+                               const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    uint64_t stage = 0;
+    bool must_be_idle = false;
+    (void)req;
+    if (!mst_get_flag(m, x, "idle", &must_be_idle) ||
+        !mst_get_number(m, x, "stage", INT64_MAX, &stage)) {
+        return;
+    }
+    mu_auto_free char *directory = mst_volume_find_local(m, x, must_be_idle, stage);
+    if (directory != NULL) {
+        begin_file_job(m, x, directory, NULL);
+    }
 }
 
 void mst_on_container_files(void *arg,

@@ -1,0 +1,13 @@
+/* `muster compose import-data`. It copies the data of the project that Docker Compose has
+ * run on this machine into the volumes of the deployed project.
+ *
+ * The stopped containers tell where the data lies. A mount belongs to the volume that the
+ * same service has at the same path in the cluster. cli/volumes/imports.h copies. */
+#ifndef MU_CLI_COMPOSE_IMPORT_DATA_H
+#define MU_CLI_COMPOSE_IMPORT_DATA_H
+
+#include "cli/compose/project.h"
+
+int verb_import_data(struct verb *v);
+
+#endif
