@@ -205,6 +205,10 @@ describe_service(const struct cmp_apps *all, const struct cmp_app *a, json_t *ou
     if (all->is_private) {
         cmp_json_set(out, "private", json_true());
     }
+    if (cmp_is(a->service, "deploy.update_config.order", "stop-first") &&
+        json_object_get(json_object_get(a->json, "release"), "before") != NULL) {
+        cmp_json_set(out, "stopsBeforeJobs", json_true());
+    }
     for (size_t i = 0; i < a->ports.count; i++) {
         const struct cmp_port *port = &a->ports.v[i];
         if (!port->is_guessed) {

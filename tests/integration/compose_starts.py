@@ -18,6 +18,17 @@ services:
     restart: "no"
     depends_on: {migrate: {condition: service_completed_successfully}}
 """
+LOCKED = """
+services:
+  migrate: {image: probe, command: sh -c 'mkdir /db/lock && rmdir /db/lock && %s', volumes: ["db:/db"]}
+  web:
+    image: probe
+    command: sh -c 'mkdir /db/lock; trap "rmdir /db/lock; exit" TERM; say web %s; sleep 1000 & wait'
+    volumes: ["${OUT}:/out", "db:/db"]
+    deploy: {update_config: {monitor: 0s%s}}
+    depends_on: {migrate: {condition: service_completed_successfully}}
+volumes: {db: }
+"""
 # No instance starts.
 STORED = """
 x-all: &all {image: probe, scale: 0}
@@ -76,6 +87,21 @@ def a_job_without_rerun_runs_for_new_files(p):
     check(p.lines("migrate") == ["1", "2", "3"] and p.lines("web") == ["x"] and diff(p) == 0, "only the job runs", p.lines("migrate"), p.lines("web"), p.said)
 
 
+def a_service_with_a_lock_stops_for_its_migration(p):
+    def release(migration, version, order=", order: stop-first"):
+        p.write("compose.yaml", LOCKED % (migration, version, order))
+        return p.up(may_fail=True)
+
+    check(release("true", 1, ""), "the first release", p.said)
+    p.wait("web")
+    check(not release("true", 2, "") and "order: stop-first" in p.said, "the failure names the setting", p.said)
+    check(not release("false", 3) and "order: stop-first" not in p.said, "this migration fails for another reason", p.said)
+    p.wait("web", 2)
+    check(release("true", 4), "the migration gets the lock", p.said)
+    p.wait("web", 3)
+    check(p.lines("web") == ["1", "1", "4"], "the old version came back after the failure", p.lines("web"))
+
+
 def only_its_own_failure_ends_a_service(c, p):
     cluster.docker("POST", f"/containers/{p.containers()[0]['Id']}/stop")
     p.wait("web", 2)
@@ -104,9 +130,10 @@ def an_old_service_that_has_exited_runs_no_more(c, p):
 
 
 def projects_start_and_end():
-    with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends:
+    with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends, Project("locked", c) as locked:
         an_old_service_that_has_exited_runs_no_more(c, exited)
         a_stored_service_gets_the_current_rules(c, stored)
+        a_service_with_a_lock_stops_for_its_migration(locked)
         a_job_without_rerun_runs_for_new_files(ends)
         only_its_own_failure_ends_a_service(c, ends)
 

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #define MU_ABI_MAJOR 0
-#define MU_ABI_MINOR 13
+#define MU_ABI_MINOR 14
 #define MU_PLUGIN_MAGIC 0x4d555354u /* "MUST" */
 
 /* Exports a symbol from libmuster.so or from a plugin. All other symbols are hidden. */

@@ -57,6 +57,9 @@ struct mu_compose {
     bool only_owns_volumes; /* a holder, or the app of a service that was removed */
     bool is_private;        /* the project has the private network mode */
     bool is_derived;        /* no file has stated this description */
+    /* Since 0.14. The file says `order: stop-first`, so the service stops before the jobs
+     * that it waits for. */
+    bool stops_before_jobs;
     struct mu_compose_port *ports;
     size_t port_count;
     struct mu_compose_mount *mounts;

@@ -255,6 +255,7 @@ static void copy_identity(const struct mu_compose *from, struct mu_compose *out)
     out->only_owns_volumes = from->only_owns_volumes;
     out->is_private = from->is_private;
     out->is_derived = from->is_derived;
+    out->stops_before_jobs = from->stops_before_jobs;
     for (size_t i = 0; i < from->port_count; i++) {
         mu_compose_add_port(out, from->ports[i]);
     }

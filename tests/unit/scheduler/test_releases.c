@@ -1,5 +1,7 @@
 /* Deployments of apps with the member `release`: canaries, the watch, the deadline, and
  * what follows a failure. The command of an app names its version. */
+#include <muster/compose.h>
+
 #include "releases_kit.h"
 
 static int promote(struct world *w)
@@ -1064,6 +1066,114 @@ static void a_crash_at_any_commit_starts_no_second_run(void **state)
     assert_true(n > 6);
 }
 
+static struct mu_app *stopping_first(struct mu_app *a)
+{
+    struct mu_compose *c = mu_compose_create();
+    set_text(&c->service, "a");
+    c->stops_before_jobs = true;
+    mu_app_set_compose(a, c);
+    return after("migrate", a);
+}
+
+static void forbid_instances_beside_run(struct world *w)
+{
+    for (size_t i = 0; i < w->jobs.runs.count; i++) {
+        uint32_t state = w->jobs.runs.v[i].state;
+        if (state == JOB_RUN_STARTING || state == JOB_RUN_ACTIVE) {
+            assert_int_equal(fake_count(w, "/a", false, NULL), 0);
+        }
+    }
+}
+
+/* Returns whether the leader has crashed at the nth moment. */
+static bool migrate_stop_first(unsigned kind, uint32_t result, uint64_t n)
+{
+    struct world w;
+    world_open(&w);
+    deploy(&w, of_kind(kind, "old"));
+    pass(&w, 20000);
+    w.watch = forbid_instances_beside_run;
+    deploy(&w, stopping_first(of_kind(kind, "new")));
+    w.crash_at = w.durable + n / 2;
+    w.crash_answered = n % 2 == 1;
+    pass(&w, 5000);
+    move_run(&w, 0, JOB_RUN_ACTIVE);
+    pass(&w, 5000);
+    move_run(&w, 0, result);
+    pass(&w, 60000);
+    assert_int_equal(count(&w, result == JOB_RUN_SUCCESS ? "new" : "old"), 2);
+    assert_true(count(&w, NULL) == 2 && w.jobs.runs.count == 1);
+    assert_false(view_deployment(&w).found);
+    bool has_crashed = w.crashes > 0;
+    world_close(&w);
+    return has_crashed;
+}
+
+static void a_stop_first_service_never_runs_beside_its_migration(void **state)
+{
+    (void)state;
+    /* Plain and with volumes, each with both results of the migration. */
+    for (unsigned i = 0; i < 4; i++) {
+        uint64_t n = 2;
+        while (
+            migrate_stop_first(i & 2, i % 2 == 0 ? JOB_RUN_SUCCESS : JOB_RUN_FAILED, n)) {
+            n++;
+        }
+        assert_true(n > 6);
+    }
+}
+
+static void a_shared_migration_waits_for_the_stop_first_service(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    w.watch = forbid_instances_beside_run;
+    put_both(&w, pausing(stopping_first(version("/a", "new", 0))),
+             after("migrate", version("/b", "new", 0)), NULL);
+    pass(&w, 5000);
+    move_run(&w, 0, JOB_RUN_ACTIVE);
+    world_crash(&w);
+    pass(&w, 5000);
+    move_run(&w, 0, JOB_RUN_FAILED);
+    pass(&w, 30000);
+    assert_int_equal(count(&w, "old"), 3);
+    world_close(&w);
+}
+
+static void a_new_leader_starts_no_stopped_service_during_an_earlier_step(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_old(&w);
+    struct mu_app *a = stopping_first(version("/a", "new", 0));
+    mu_strings_add(&a->dependencies, "/b");
+    w.watch = forbid_instances_beside_run;
+    put_both(&w, a, version("/b", "db", 0), NULL);
+    pass(&w, 30000);
+    move_run(&w, 0, JOB_RUN_ACTIVE);
+    world_crash(&w);
+    pass(&w, 30000);
+    move_run(&w, 0, JOB_RUN_SUCCESS);
+    pass(&w, 60000);
+    assert_int_equal(count(&w, "new"), 3);
+    world_close(&w);
+}
+
+static void stopping_for_a_migration_waits_until_all_masters_know_it(void **state)
+{
+    (void)state;
+    static const struct oldest_master oldest = {"m2:5050", "0.6.0"};
+    struct world w;
+    open_with_old(&w);
+    world_step(&w, &(struct scheduler_event){.type = SCHED_EV_TICK, .oldest = &oldest});
+    uint64_t c = world_put(&w, stopping_first(version("/a", "new", 0)));
+    world_run(&w);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
+    assert_string_equal(world_reply(&w, c)->path, "/compose/stopsBeforeJobs");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1110,6 +1220,10 @@ int main(void)
         cmocka_unit_test(apps_share_a_run_unless_it_is_like_each_of_them),
         cmocka_unit_test(a_job_that_cannot_run_is_refused),
         cmocka_unit_test(a_crash_at_any_commit_starts_no_second_run),
+        cmocka_unit_test(a_stop_first_service_never_runs_beside_its_migration),
+        cmocka_unit_test(a_shared_migration_waits_for_the_stop_first_service),
+        cmocka_unit_test(a_new_leader_starts_no_stopped_service_during_an_earlier_step),
+        cmocka_unit_test(stopping_for_a_migration_waits_until_all_masters_know_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -96,6 +96,7 @@ export type JobDefinition = {
       directory?: string;
       onlyVolumes?: boolean;
       private?: boolean;
+      stopsBeforeJobs?: boolean;
       derived?: boolean;
       ports?: {
         port: number;

@@ -286,6 +286,10 @@ static int check_given(struct scheduler *s,
         rc = version_check(s, "0.7.0", "'requestsPerMinute' and 'responseHeaders'",
                            "/expose", o);
     }
+    if (rc == 0 && before_is_stop_first(given) && !before_is_stop_first(old)) {
+        rc = version_check(s, "0.7.0", "migrations of a service with 'order: stop-first'",
+                           "/compose/stopsBeforeJobs", o);
+    }
     rc = rc == 0 ? check_quick_failover(s, old, given, o) : rc;
     rc = rc == 0 ? check_end_rules(s, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;

@@ -521,8 +521,30 @@ static void kill_wiped(struct scheduler *s, struct sched_app *a)
     }
 }
 
+/* As in a restart, a running instance stays until its host is ready for the successor. */
+static void stop_for_jobs(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE, CLASS_SILENT,
+                                      CLASS_INACTIVE};
+    queue_want(s, a, NULL, 0);
+    if (lending_must_wait(s, g->def)) {
+        return;
+    }
+    for (int old = 0; old <= 1; old++) {
+        for (size_t i = 0; i < sizeof(absent) / sizeof(absent[0]); i++) {
+            kill_class(s, a, old, absent[i]);
+        }
+        (void)kill_running(s, a, g->def, old, false, UINT32_MAX);
+        (void)kill_running(s, a, g->def, old, true, UINT32_MAX);
+    }
+}
+
 static void pursue_goal(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
+    if (g->stops_for_jobs) {
+        stop_for_jobs(s, a, g);
+        return;
+    }
     switch (g->mode) {
     case GOAL_KEEP:
         converge_keep(s, a, g);

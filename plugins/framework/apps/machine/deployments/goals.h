@@ -29,6 +29,7 @@ struct goal {
     const struct mu_app *def; /* the version to launch; NULL: launch nothing */
     uint32_t count;           /* instances that the app should have */
     bool is_held_back;        /* by a release */
+    bool stops_for_jobs;      /* releases/before.h; `def` is fetched, but not launched */
     uint32_t canaries;        /* new instances that must run beside the old ones */
 };
 

@@ -1,6 +1,8 @@
 /* See before.h. */
 #include "machine/releases/before.h"
 
+#include <muster/compose.h>
+
 #include "apps/compose_service.h"
 #include "containers/images/pins.h"
 #include "machine/apps/apps.h"
@@ -158,6 +160,41 @@ const struct mu_app *before_launchable(const struct sched_app *a,
         if (known_good_may_substitute(a, i) && !owes) {
             bool is_same = a->versions.v[i]->last_config_ms == wanted->last_config_ms;
             return is_same && !is_early ? wanted : a->versions.v[i];
+        }
+    }
+    return NULL;
+}
+
+bool before_is_stop_first(const struct mu_app *def)
+{
+    return def != NULL && def->compose != NULL && def->compose->stops_before_jobs &&
+           !def->every_host;
+}
+
+bool before_keeps_stopped(const struct sched_app *a)
+{
+    const struct scheduler_change *c = release_of(a);
+    /* A tag that cannot be resolved must cost no downtime. */
+    return c != NULL && c->before.since_ms != 0 && before_is_stop_first(a->def) &&
+           !plug_images_are_pending(a->def) && a->deployment->release.halt == HALT_NONE &&
+           release_is_early(a);
+}
+
+const struct sched_app *before_find_unstopped(const struct scheduler *s,
+                                              const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        /* An app of a later step would never stop for this one. */
+        if (!before_is_stop_first(c->to) || d->states[i].step > d->current ||
+            release_next_job(c) == NULL ||
+            !release_names_job(&c->to->jobs_before, release_awaited_job(a))) {
+            continue;
+        }
+        const struct sched_app *other = app_get(s, c->app_id);
+        if (other != NULL && tally_all_present(&other->tally) > 0) {
+            return other;
         }
     }
     return NULL;

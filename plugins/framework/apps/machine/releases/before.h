@@ -6,6 +6,10 @@
  * instances, the record of the version keeps the debt for the next deployment.
  * A version that has waited in vain for another app keeps the same debt.
  *
+ * A service with `stops_before_jobs` is the exception: its instances stop before the
+ * first job starts, because they may hold a lock that the job needs. The old version
+ * starts again when the release halts.
+ *
  * runs.h talks to the job scheduler. The functions here only read the apps. */
 #ifndef MU_APPS_MACHINE_RELEASES_BEFORE_H
 #define MU_APPS_MACHINE_RELEASES_BEFORE_H
@@ -37,5 +41,13 @@ const struct mu_app *before_launchable(const struct sched_app *a,
 /* Do the kept versions show that the jobs have never succeeded for this code? Only then
  * does a project's rollback run them. Both arguments may be NULL. */
 bool before_has_never_run(const struct sched_app *a, const struct mu_app *to);
+
+/* `def` may be NULL. */
+bool before_is_stop_first(const struct mu_app *def);
+/* Must the app launch no instance, because it stops for the jobs of its release? */
+bool before_keeps_stopped(const struct sched_app *a);
+/* The app of a's deployment whose instances must exit before a's job starts, or NULL. */
+const struct sched_app *before_find_unstopped(const struct scheduler *s,
+                                              const struct sched_app *a);
 
 #endif

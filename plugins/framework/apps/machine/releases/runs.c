@@ -7,15 +7,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "domain/texts.h"
 #include "jobs/calls.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/emit.h"
 #include "machine/holdups.h"
 #include "machine/machine.h"
+#include "machine/releases/before.h"
 #include "machine/releases/faults.h"
 
 /* No event tells that the job scheduler is ready, or that a task still runs. */
@@ -291,7 +294,8 @@ static void ask_for_run(struct scheduler *s,
     struct job_state *st = &a->deployment->states[a->change].job;
     struct seen_run rival = {0};
     if (!find_rival(s, v, a, &rival)) {
-        if (!a->deployment->is_being_cancelled && st->ask_ms <= s->now.mono_ms) {
+        if (!a->deployment->is_being_cancelled && st->ask_ms <= s->now.mono_ms &&
+            before_find_unstopped(s, a) == NULL) {
             st->ask_ms = later_ms(s->now.mono_ms, RUNS_AGAIN_MS);
             start_own_run(s, a, is_shared);
         }
@@ -328,10 +332,46 @@ static char *describe_failed_run(const struct scheduler *s, const struct seen_ru
                         status, r->text[0] != '\0' ? " " : "", r->text);
 }
 
+struct sharing_search {
+    const struct mu_app *app;
+    bool shares;
+};
+
+/* The name of a volume is unique in a Compose project. */
+static void on_job_volumes(void *arg, const struct job_row *row)
+{
+    struct sharing_search *q = arg;
+    const struct mu_pairs *borrows = &row->job->task->borrows;
+    for (size_t i = 0; i < borrows->count; i++) {
+        q->shares |= mu_pairs_get(&q->app->borrows, borrows->v[i].key) != NULL ||
+                     plug_disk_at(q->app, borrows->v[i].key) != NULL;
+    }
+}
+
+/* The job may have failed because the running service locks a database in their volume.
+ */
+static struct plug_phrase advise_stop_first(const struct scheduler *s,
+                                            const struct sched_app *a,
+                                            const char *job_id)
+{
+    const struct job_views v = job_views_of(s);
+    struct sharing_search q = {.app = a->def};
+    if (plug_has_project(a->def) && tally_all_present(&a->tally) > 0) {
+        (void)v.calls->job(v.instance, job_id, on_job_volumes, &q); /* it may be gone */
+    }
+    return !q.shares
+               ? (struct plug_phrase){""}
+               : plug_phrase_format(" If %s locks files in their shared volume, give it "
+                                    "'deploy: {update_config: {order: stop-first}}'.",
+                                    app_name(a));
+}
+
 static void
 fail_by_run(struct scheduler *s, struct sched_app *a, const struct seen_run *r)
 {
-    mu_auto_free char *reason = describe_failed_run(s, r);
+    mu_auto_free char *cause = describe_failed_run(s, r);
+    mu_auto_free char *reason =
+        mu_xasprintf("%s%s", cause, advise_stop_first(s, a, r->job_id).s);
     if (release_fail(s, a, reason) && r->task_id[0] != '\0') {
         struct scheduler_release_failure *f = a->deployment->release.failure;
         f->task_id = mu_xstrdup(r->task_id);
@@ -444,9 +484,14 @@ void runs_put_waiting(const struct scheduler *s,
         return;
     }
     find_own_run(&v, release_of(a), job_id, &run);
+    const struct sched_app *unstopped = before_find_unstopped(s, a);
     if (run.state != 0) {
         (void)mu_buf_puts(out, ", whose ");
         put_seen_run(s, &run, out);
+    } else if (unstopped != NULL) {
+        (void)mu_buf_printf(out, ", which starts when %s has stopped",
+                            app_name(unstopped));
+        ahead_put_waiting(s, unstopped, s->now.mono_ms, out);
     } else if (find_rival(s, &v, a, &rival) && rival.state != 0) {
         const struct plug_phrase other = service_of_job(s, rival.job_id);
         (void)mu_buf_printf(out, ", which starts after another run of %s: ",
