@@ -132,8 +132,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_OVERWRITE_PATH] =
         {"overwrite", 0, "PATH", CLI_FILE,
          "Replace the service's version of this file in a writable bind mount with the "
-         "project's. For a directory, do so for the project's files in it. PATH is "
-         "relative to the project's directory. Can be repeated."},
+         "project's. A directory resolves only the conflicts over text files in it. PATH "
+         "is relative to the project's directory. Can be repeated."},
     [CLI_FEWER_PORTS] = {"allow-fewer-ports", 0, NULL, CLI_NOTHING,
                          "Accept a new version of a Compose service that no longer "
                          "listens on a port."},

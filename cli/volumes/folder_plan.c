@@ -103,6 +103,10 @@ static const char *overwritten_path(struct cli_folder_plan *p, const char *value
     }
     size_t len = strlen(value);
     value = mu_arena_memdup(&end->arena, value, len - (len > 1 && value[len - 1] == '/'));
+    if (strcmp(value, mount) == 0) {
+        return cli_text(p->folder,
+                        "only"); /* the name of a file that is mounted by itself */
+    }
     return rest_below(value, mount) != NULL ? "" : rest_below(mount, value);
 }
 
@@ -125,16 +129,21 @@ static void read_overwrites(struct cli_folder_plan *p)
             }
         }
         if (path != NULL) {
+
             MU_VEC_PUSH(&p->merge.overwritten, path);
         }
     }
 }
 
-static bool has_file_below(const struct cli_entries *all, const char *directory)
+/* Only untracked files count, because even a fresh clone has a placeholder. */
+static bool has_file_below(const struct cli_folder_plan *p,
+                           const struct cli_entries *all,
+                           const char *directory)
 {
     for (size_t i = 0; i < all->count; i++) {
-        if (all->v[i].kind != VF_DIRECTORY &&
-            rest_below(directory, all->v[i].path) != NULL) {
+        const struct vf_entry *e = &all->v[i];
+        if (e->kind != VF_DIRECTORY && rest_below(directory, e->path) != NULL &&
+            !e->is_tracked && json_object_get(p->scan->tracked, e->path) == NULL) {
             return true;
         }
     }
@@ -155,8 +164,8 @@ static void read_listed(struct cli_folder_plan *p)
         MU_VEC_PUSH(&p->merge.listed, path);
         bool exists =
             path[0] == '\0' || cli_entries_find(&p->scan->entries, path) != NULL;
-        if (!has_file_below(&p->scan->entries, path) &&
-            (!exists || has_file_below(&p->sent, path))) {
+        if (!has_file_below(p, &p->scan->entries, path) &&
+            (!exists || has_file_below(p, &p->sent, path))) {
             p->missing = path;
         }
     }
@@ -174,6 +183,15 @@ static bool keeps_git_marks(const struct cli_folder_plan *p)
     return p->scan->tracked == NULL && !cli_has(&p->s->args, CLI_NEW_ORIGIN);
 }
 
+static void copy_git_marks(const struct cli_folder_plan *p,
+                           struct vf_entry *to,
+                           const struct vf_entry *from)
+{
+    to->is_tracked = from->is_tracked && keeps_git_marks(p);
+    to->is_listed = from->is_listed && keeps_git_marks(p);
+    to->is_extra = from->is_extra && keeps_git_marks(p);
+}
+
 static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
 {
     const struct vf_entry *sent = cli_entries_find(&p->sent, e.path);
@@ -181,10 +199,11 @@ static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
     e.is_fill = is_file && cli_scan_only_fills(p->scan, p->folder, e.path);
     e.is_seed = is_file && !is_listed && !is_read_only_folder(p) &&
                 json_object_get(p->scan->ignored, e.path) != NULL;
-    e.is_tracked = is_listed || json_object_get(p->scan->tracked, e.path) != NULL;
+    e.is_tracked = json_object_get(p->scan->tracked, e.path) != NULL;
+    e.is_listed = is_listed;
     if (p->scan->tracked == NULL && sent != NULL) {
         e.is_seed = sent->is_seed;
-        e.is_tracked = sent->is_tracked && keeps_git_marks(p);
+        copy_git_marks(p, &e, sent);
     }
     e.is_extra |= e.is_fill;
     cli_owner_apply(p->folder, &e);
@@ -208,15 +227,11 @@ static void add_deletions(struct cli_folder_plan *p)
         if (cli_entries_find(&p->scan->entries, e->path) != NULL) {
             continue;
         }
-        bool is_deletable = !cli_scan_omits(p->scan, e->path);
-        if (is_read_only_folder(p)) {
+        bool is_here = !cli_scan_omits(p->scan, e->path);
+        if (is_read_only_folder(p) ||
+            (is_here && e->is_listed && is_listed_path(p, e->path))) {
             add_deletion(p, *e);
-        } else if (is_listed_path(p, e->path)) {
-            if (is_deletable && (e->is_tracked || merge_path_above(&p->merge.overwritten,
-                                                                   e->path) != NULL)) {
-                add_deletion(p, *e);
-            }
-        } else if (is_deletable && e->is_tracked) {
+        } else if (is_here && e->is_tracked) {
             MU_VEC_PUSH(&untracked, *e);
         }
     }
@@ -370,7 +385,8 @@ static void plan_move(struct cli_folder_plan *p,
     }
     struct vf_entry move = *e;
     vf_set_hash(move.was, is_hash(v->hash, VF_BLOCKED) ? VF_ABSENT : v->hash);
-    move.is_extra = move.is_tracked = move.is_seed = move.is_open = move.is_text = false;
+    move.is_extra = move.is_tracked = move.is_listed = move.is_seed = move.is_open =
+        move.is_text = false;
     /* For a new mode or owner, no service must lose a file that it has open. */
     move.is_in_place |= is_there;
     if (v->kind == e->kind && !gets_rights) {
@@ -405,9 +421,13 @@ static void plan_kept(struct cli_folder_plan *p, struct vf_entry *e)
     if (is_expected && v != NULL && !is_gone && v->kind != VF_DIRECTORY) {
         MU_VEC_PUSH(&p->leftovers, *e);
     }
-    /* If git knows that the path is gone, it is ignored now, and so the service's. */
-    e->is_tracked &=
-        p->scan->tracked != NULL ? cli_scan_omits(p->scan, e->path) : keeps_git_marks(p);
+    if (p->scan->tracked == NULL) {
+        copy_git_marks(p, e, e);
+    } else if (!cli_scan_omits(p->scan, e->path)) {
+        /* The path is ignored now, or no longer listed, and so it is the service's. */
+        e->is_extra |= e->is_tracked || e->is_listed;
+        e->is_tracked = e->is_listed = false;
+    }
 }
 
 int cli_folder_plan_make(struct cli_folder_plan *p)
@@ -440,7 +460,9 @@ int cli_folder_plan_make(struct cli_folder_plan *p)
     }
     for (size_t i = 0; keeps_git_marks(p) && !is_read_only_folder(p) && i < p->sent.count;
          i++) {
-        p->lacks_git |= p->sent.v[i].is_tracked && p->moves.count > 0;
+        const struct vf_entry *e = &p->sent.v[i];
+        p->lacks_git |=
+            (e->is_tracked || e->is_listed || e->is_extra) && p->moves.count > 0;
     }
     return CLI_DONE;
 }
@@ -459,6 +481,7 @@ void cli_folder_plan_encode(const struct cli_folder_plan *p,
                                 .is_in_place = e->is_in_place,
                                 .is_extra = e->is_extra,
                                 .is_tracked = e->is_tracked,
+                                .is_listed = e->is_listed,
                                 .is_seed = e->is_seed,
                                 .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
         const struct vf_entry *sent = cli_entries_find(&p->sent, e->path);

@@ -54,10 +54,11 @@ static void explain_conflict(const struct cli_folder_plan *p, size_t index)
                   name, other);
         break;
     case MERGE_NOT_EMPTY:
-        cli_error(p->s,
-                  "The project has the file %s, but the volume has a directory there, "
-                  "and a deploy may not delete %s.",
-                  name, other);
+        cli_error(
+            p->s,
+            "The project has the file %s, but the volume has a directory there, and a "
+            "deploy may not delete %s. Move that away with 'muster compose exec'.",
+            name, other);
         break;
     case MERGE_NOTHING:
     case MERGE_WRITE:
@@ -68,20 +69,29 @@ static void explain_conflict(const struct cli_folder_plan *p, size_t index)
     }
 }
 
+static const char *how_to_unsend(const struct cli_folder_plan *p, const char *path)
+{
+    if (p->scan->tracked == NULL) {
+        return "remove it from this copy of the project";
+    }
+    if (merge_path_above(&p->merge.listed, path) != NULL) {
+        return "remove its path from 'sendIgnored', and have git ignore it";
+    }
+    return cli_is(p->folder, "only", "")
+               ? "run 'git rm --cached' for it, and add it to .gitignore"
+               : "run 'git rm --cached' for it, add it to .gitignore, and set the mount "
+                 "option 'sendIgnored: false'";
+}
+
 static void advise_on_conflict(const struct cli_folder_plan *p,
                                const char *first,
                                bool may_be_database)
 {
-    cli_hint(p->s,
-             "If such a file is the service's data, remove it from git with 'git rm "
-             "--cached', and add it to .gitignore%s.",
-             cli_is(p->folder, "only", "")
-                 ? ""
-                 : ". Also set the mount option 'sendIgnored: false'");
+    cli_hint(p->s, "If such a file is the service's data, %s.", how_to_unsend(p, first));
     /* No hint may lead to a copy of a database without its log, or the other way round.
      */
     if (may_be_database) {
-        cli_hint(p->s, "If it is no part of a database, deploy with --overwrite=PATH.");
+        cli_hint(p->s, "If it is no part of a database, deploy with --overwrite=FILE.");
         return;
     }
     const char *app = cli_text(p->folder, "app");
@@ -127,11 +137,11 @@ static bool report_conflicts(const struct cli_folder_plan *p)
             p->s,
             "This deploy would delete files in %s, where the service has written others.",
             among_data);
-        cli_hint(
-            p->s,
-            "If that directory has the service's data, remove it from 'sendIgnored'. "
-            "Otherwise deploy with --overwrite=%s, which keeps the service's own files.",
-            path);
+        cli_hint(p->s,
+                 "If that directory has the service's data, remove it from "
+                 "'sendIgnored'. To delete the files that were sent there and that this "
+                 "checkout lacks, deploy with --overwrite=%s",
+                 path);
     }
     return count > 0 || among_data != NULL;
 }
@@ -260,12 +270,8 @@ static const char *why_files_stay(const struct cli_folder_plan *p)
     if (p->scan->tracked == NULL) {
         return "Without git, a deploy deletes nothing in a writable directory.";
     }
-    if (merge_path_above(&p->merge.listed, p->leftovers.v->path) != NULL) {
-        return "They may be the service's. If they are obsolete, deploy once with "
-               "--overwrite=PATH for the path in 'sendIgnored'.";
-    }
-    return "A deploy deletes no file that git ignores or has not checked out, or that "
-           "the service had first.";
+    return "A deploy deletes no file that may be the service's, or that git has not "
+           "checked out. Delete obsolete ones with 'muster compose exec'.";
 }
 
 static void say_leftovers(const struct cli_folder_plan *p)
@@ -293,7 +299,7 @@ static void say_edits(const struct cli_folder_plan *p)
         }
         if (count++ == 0) {
             cli_hint(p->s, "These files were edited in the cluster, and stay as they are "
-                           "unless you deploy with --overwrite=PATH:");
+                           "unless you deploy with --overwrite=FILE:");
         }
         if (count <= NAMED_MAX) {
             cli_hint(p->s, "  %s%s", shown_path(p, e->path),

@@ -62,8 +62,9 @@ static void name_left_files(struct cli_session *s, const struct cli_reply *r)
 {
     const json_t *left = json_object_get(r->json, "left");
     for (size_t i = 0; json_is_string(json_array_get(left, i)); i++) {
-        cli_hint(s, "  %s stays: a service has changed it, or no copy is kept",
-                 json_string_value(json_array_get(left, i)));
+        cli_hint(
+            s, "  %s stays: a service has written to it or beside it, or no copy is kept",
+            json_string_value(json_array_get(left, i)));
     }
     long long more =
         cli_integer(r->json, "left_count") - (long long)json_array_size(left);

@@ -28,9 +28,9 @@ void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
     /* Version 0.4.0 reads only the first letter. */
     char options[8];
-    (void)snprintf(options, sizeof(options), " %s%s%s%s%s", e->is_in_place ? "i" : "",
+    (void)snprintf(options, sizeof(options), " %s%s%s%s%s%s", e->is_in_place ? "i" : "",
                    e->is_tracked ? "t" : "", e->is_seed ? "s" : "", e->is_open ? "w" : "",
-                   e->is_text ? "a" : "");
+                   e->is_text ? "a" : "", e->is_listed ? "l" : "");
     (void)mu_buf_printf(
         out,
         "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
@@ -97,6 +97,7 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     e.is_in_place = options[0] == 'i';
     e.is_tracked = strchr(options, 't') != NULL;
     e.is_seed = strchr(options, 's') != NULL;
+    e.is_listed = strchr(options, 'l') != NULL;
     e.is_open = strchr(options, 'w') != NULL;
     e.is_text = strchr(options, 'a') != NULL;
     *out = e;

@@ -59,9 +59,11 @@ struct vf_entry {
     /* Only in the record of `apply`: git does not track the path. Version 0.3.0 would
      * delete it. That version stops reading at such an entry, so these come last. */
     bool is_extra;
-    /* Only in that record: git tracked the path when it was sent, or `sendIgnored` listed
-     * it. Versions before 0.5.0 drop this mark when they rewrite the record. */
+    /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
+     * drop this mark when they rewrite the record. */
     bool is_tracked;
+    /* Likewise, since 0.7.0: `sendIgnored` listed the path when it was sent. */
+    bool is_listed;
     /* Likewise: git ignored this file of a writable directory, or the service had it
      * before the project did. So no deploy or rollback deletes it. */
     bool is_seed;

@@ -1,6 +1,7 @@
 """A deploy does to a writable bind mount what `git pull` does. The tests play the service, with real databases in its volume. Run under with-dockerd."""
 import contextlib
 import os
+import shlex
 import shutil
 import sqlite3
 import subprocess
@@ -60,12 +61,12 @@ def rows(path):
 
 def files_outside_git_fill_only_a_new_volume():
     with Cluster() as c:
-        r = Site(c, {".gitignore": "*.jpg\nvendor\n", "app/index": "1", "app/logo.jpg": "first", "app/vendor/lib": "1"}, sendIgnored=True)
+        r = Site(c, {".gitignore": "*.jpg\nvendor\n", "app/index": "1", "app/server": "\0", "app/logo.jpg": "first", "app/vendor/lib": "1"}, sendIgnored=True)
         r.write("app/notes", "first")
         r.up()
-        has(texts(r.volume), {"index": "1", "logo.jpg": "first", "vendor/lib": "1", "notes": "first"}, "a new volume gets all files")
-        put(r.volume, {"notes": "service", "index.log": "service", ".env": "service", "uploads/a": "service"})
-        put(r.dir, {"app/index": "2", "app/.env.example": "1", "app/uploads/.gitkeep": ""})
+        has(texts(r.volume), {"index": "1", "server": "\0", "logo.jpg": "first", "vendor/lib": "1", "notes": "first"}, "a new volume gets all files")
+        put(r.volume, {"notes": "service", "server.log": "service", ".env": "service", "uploads/a": "service"})
+        put(r.dir, {"app/index": "2", "app/server": "\0new", "app/.env.example": "1", "app/uploads/.gitkeep": ""})
         r.git("add", "app/index", "app/.env.example", "app/uploads")
         r.up()
         has([texts(r.volume)[name] for name in ("index", ".env.example", "notes")], ["2", "1", "service"], "tracked files need no flag beside the service's files")
@@ -81,10 +82,14 @@ def files_outside_git_fill_only_a_new_volume():
 
 def listed_paths_follow_the_release():
     with Cluster() as c:
-        r = Site(c, {".gitignore": "vendor\nuploads\n", "app/index": "1", "app/vendor/a/old": "1", "app/vendor/b": "1", "app/uploads/1": "photo", "app/uploads/2": "photo"},
-                 sendIgnored=["vendor", "uploads"])
+        r = Site(c, {".gitignore": "vendor\n", "app/index": "1", "app/vendor/a/old": "1", "app/vendor/b": "1", "app/uploads/.gitkeep": ""}, sendIgnored=["vendor", "uploads"])
+        uploads = {"app/uploads/1": "photo", "app/uploads/2": "photo"}
+        put(r.dir, uploads)
         r.up()
         first = texts(r.volume)
+        r.git("clean", "-f", "app/uploads")
+        r.refuses("lists ./app/uploads")
+        put(r.dir, uploads)
         shutil.rmtree(r.dir / "app/vendor")
         r.refuses("lists ./app/vendor")
         r.write("app/vendor/b", "2")
@@ -96,9 +101,18 @@ def listed_paths_follow_the_release():
         put(r.volume, {"uploads/2027/3": "visitor"})
         (r.dir / "app/uploads/1").unlink()
         r.refuses("would delete files in ./app/uploads")
+        r.git("clean", "-f", "app/uploads")
         r.mount(sendIgnored=["vendor"])
         r.up()
-        has({name for name in texts(r.volume) if "uploads" in name}, {"uploads/1", "uploads/2", "uploads/2027/3"}, "an unlisted path becomes the service's")
+        check({"uploads/1", "uploads/2", "uploads/2027/3"} < set(texts(r.volume)), "an unlisted path becomes the service's", texts(r.volume))
+
+        put(r.volume, {"vendor/cache": "service", "vendor/b": "service"})
+        put(r.dir, {"app/vendor/c": "1"})
+        r.up()
+        (r.dir / "app/vendor/c").unlink()
+        r.refuses("--overwrite=./app/vendor")
+        r.overwrite("./app/vendor")
+        has({name: text for name, text in texts(r.volume).items() if "vendor" in name}, {"vendor/cache": "service", "vendor/b": "service"}, "the advice deletes only the removed file")
 
 
 def a_conflict_and_a_hand_edit_can_be_resolved():
@@ -110,14 +124,20 @@ def a_conflict_and_a_hand_edit_can_be_resolved():
         said = r.run("compose diff", 0, "edited in the cluster", "./app/index", "./app/gone (deleted)")
         check("upload" not in said, "the service's own files are no edits", said)
         r.write("app/my settings", "merged")
-        r.refuses("--overwrite='./app/my settings'", flags="--force")
+        said = r.refuses("--overwrite='./app/my settings'", flags="--force")
+        r.finish(r.start(*shlex.split(next(line for line in said.splitlines() if "volume copy" in line))[1:]), 0)
+        has((r.dir / "from-service").read_text(), "service", "the printed command fetches the service's version")
         r.refuses("my settings", flags="--overwrite=./app/index")
         r.finish(r.start("apply", "-f", "compose.yaml", "--overwrite=./app/my settings"), 0)
         has(texts(r.volume), {"my settings": "merged", "index": "by hand", "upload": "visitor"}, "only the named file is replaced")
         for path in "./app/upload", "./ap", "''":
             r.overwrite(path, "names no file", code=1)
+        put(r.volume, {"my settings": "service"})
+        r.write("app/my settings", "again")
         r.overwrite("app/")
-        has(texts(r.volume), {"my settings": "merged", "index": "1", "gone": "1", "upload": "visitor"}, "a directory names the release's files in it")
+        has(texts(r.volume), {"my settings": "again", "index": "by hand", "upload": "visitor"}, "a directory only resolves conflicts")
+        r.overwrite("app/index --overwrite=app/gone")
+        has(texts(r.volume), {"my settings": "again", "index": "1", "gone": "1", "upload": "visitor"}, "a file's name undoes an edit")
 
 
 def sqlite_keeps_its_rows():
@@ -131,14 +151,14 @@ def sqlite_keeps_its_rows():
         served = connect(r.volume / "tracked.db", "order")
         r.run("app rollback shop/web", 0, "tracked.db stays")
         connect(r.dir / "app/tracked.db", "laptop").close()
-        r.refuses("open for writing")
+        r.refuses("open for writing", flags="--overwrite=./app")
         served.close()
         has(rows(r.volume / "tracked.db"), ["seed", "second seed", "order"], "neither a rollback nor a deploy replaces a database under its log")
 
         shutil.copy(r.volume / "tracked.db", r.dir / "app")  # as in the checkout of the old server
         r.up()
         r.git("checkout", "app/tracked.db")
-        r.refuses("The service has changed")
+        r.refuses("The service has changed", flags="--overwrite=./app")
 
         connect(r.dir / "app/tracked.db", "laptop").close()
         r.overwrite("./app/tracked.db")

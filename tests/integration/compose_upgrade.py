@@ -148,8 +148,8 @@ def a_writable_mount_passes_an_upgrade():
         check(up(NEW) != 0 and "git add" in site.said and served() == files, "neither CLI sends the untracked file", site.said)
         site.command("rm", "app/upload", "app/vendor/old")
         site.write("app/index", "2")
-        check(up(NEW) == 0 and served() == ["index:2", "upload:1", "vendor/lib:1", "vendor/old:1"], "no deploy deletes what the old release sent without git", site.said)
-        check(up(NEW, "--overwrite=./app/vendor") == 0 and served() == ["index:2", "upload:1", "vendor/lib:1"], "the user can give a listed path to the release", site.said)
+        check(up(NEW) == 0 and "vendor/old" in site.said, "the deploy names the dependency that stays", site.said)
+        check(served() == ["index:2", "upload:1", "vendor/lib:1", "vendor/old:1"], "no deploy deletes what the old release sent without git", site.said)
 
 
 def projects_that_call_each_other_lose_no_request():

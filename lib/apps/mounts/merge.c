@@ -174,8 +174,8 @@ static bool is_written_by_service(struct merge *m, const char *path)
     return found->is_open || !is_as_sent(base, found->hash);
 }
 
-/* No list of names can know every database. But none of them is a text, and so a text
- * keeps its freedom: .env.example may change beside the service's .env. */
+/* No list of names can know every database. But neither a database nor its log is a text,
+ * so .env.example may change beside the service's .env, and a program beside its log. */
 static bool may_be_database(const struct vf_entry *found)
 {
     return found->kind == VF_FILE && !found->is_text;
@@ -219,7 +219,8 @@ static const char *find_log_of(struct merge *m, const char *path)
         const struct vf_entry *e = &m->listing.v[i];
         const char *suffix = e->path + strlen(path);
         if (e->kind == VF_FILE && strspn(suffix, LOG_SEPARATORS) > 0 &&
-            strchr(suffix, '/') == NULL && is_written_by_service(m, e->path)) {
+            strchr(suffix, '/') == NULL && may_be_database(look_at(m, e->path)) &&
+            is_written_by_service(m, e->path)) {
             return e->path;
         }
     }
@@ -280,6 +281,16 @@ static const char *present_version(const struct merge *m, size_t index)
     return is_deletion(target) || is_cleared ? VF_ABSENT : hash;
 }
 
+/* Only a file's own name can undo an edit, or replace what may be a database. */
+static bool is_named_to_win(const struct merge *m, const struct vf_entry *target)
+{
+    bool is = false;
+    for (size_t i = 0; i < m->overwritten.count; i++) {
+        is |= is_equal(m->overwritten.v[i], target->path);
+    }
+    return is && !target->is_fill;
+}
+
 /* The release changes the path, and its content shows no change of the service. */
 static enum merge_outcome
 guard_databases(struct merge *m, const struct vf_entry *target, struct merge_step *step)
@@ -291,8 +302,9 @@ guard_databases(struct merge *m, const struct vf_entry *target, struct merge_ste
         (step->other = find_log_of(m, target->path)) != NULL) {
         return MERGE_HAS_LOG;
     }
-    if ((vf_is_content(target->hash) || step->found->kind == VF_FILE) &&
-        (step->other = find_database_of(m, target->path)) != NULL) {
+    bool may_be_log =
+        (vf_is_content(target->hash) && !target->is_text) || may_be_database(step->found);
+    if (may_be_log && (step->other = find_database_of(m, target->path)) != NULL) {
         return MERGE_IS_LOG;
     }
     return MERGE_WRITE;
@@ -304,8 +316,7 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
     const struct vf_entry *target = &m->target.v[index];
     struct merge_step *step = &m->steps[index];
     const struct vf_entry *base = step->base != NULL ? step->base : &no_entry;
-    bool wins =
-        !target->is_fill && merge_path_above(&m->overwritten, target->path) != NULL;
+    bool wins = is_named_to_win(m, target);
 
     /* The release has not changed the path, so the service may do what it likes. */
     if (!wins && is_equal(target->hash, base->hash) &&
@@ -317,7 +328,7 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
         return MERGE_NOTHING;
     }
     const char *now = present_version(m, index);
-    if (is_equal(now, target->hash) || (!wins && base->is_seed && is_deletion(target))) {
+    if (is_equal(now, target->hash) || (base->is_seed && is_deletion(target))) {
         return MERGE_NOTHING;
     }
     /* Only an interrupted first deploy has announced such a file. */
@@ -329,7 +340,13 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
     }
     if (!wins && !is_equal(now, VF_ABSENT) && !is_as_sent(base, now)) {
         /* An interrupted change that is taken back has nothing to take back here. */
-        return is_equal(target->hash, base->was) ? MERGE_NOTHING : MERGE_CHANGED;
+        if (is_equal(target->hash, base->was)) {
+            return MERGE_NOTHING;
+        }
+        if (target->is_fill || !step->found->is_text ||
+            merge_path_above(&m->overwritten, target->path) == NULL) {
+            return MERGE_CHANGED;
+        }
     }
     if (step->found->kind == VF_DIRECTORY && !is_deletion(target) &&
         (step->other = find_below(m, target->path, is_staying)) != NULL) {
@@ -408,7 +425,7 @@ static void record_step(struct merge *m, size_t index)
     const struct merge_step *step = &m->steps[index];
     const struct vf_entry *base = step->base != NULL ? step->base : &no_entry;
     const char *now = step->found != NULL ? present_version(m, index) : base->hash;
-    bool wins = !e->is_fill && merge_path_above(&m->overwritten, e->path) != NULL;
+    bool wins = is_named_to_win(m, e);
     bool is_there = is_equal(now, e->hash);
     vf_set_hash(e->was, is_equal(now, base->hash) ? base->hash : base->was);
     /* The service had this version first, and the release has only a copy of it. */
@@ -420,8 +437,11 @@ static void record_step(struct merge *m, size_t index)
     if (step->outcome == MERGE_WRITE ||
         (step->outcome == MERGE_NOTHING && is_there && !stays_changed)) {
         e->is_seed |= !wins && (is_copy || (base->is_seed && is_as_sent(base, e->hash)));
-        /* After a crash, an entry with one version would pass for finished. */
-        if (step->outcome == MERGE_WRITE && (wins || is_equal(e->was, e->hash))) {
+        /* After a crash, an entry with one version would pass for finished, and an
+         * overwritten file for a conflict. */
+        if (step->outcome == MERGE_WRITE &&
+            (is_equal(e->was, e->hash) ||
+             !(is_as_sent(base, now) || is_equal(now, VF_ABSENT)))) {
             vf_set_hash(e->was, now);
         }
     } else {
@@ -429,6 +449,7 @@ static void record_step(struct merge *m, size_t index)
         vf_set_hash(e->hash, e->was);
     }
     e->is_tracked &= !e->is_seed;
+    e->is_listed &= !e->is_seed;
 }
 
 bool merge_decide(struct merge *m)

@@ -58,8 +58,10 @@ struct merge {
      * `was` is the path's version now, and `hash` the one that it gets. */
     struct merge_entries target;
     struct merge_paths listed; /* the paths in `sendIgnored`; "" is the whole mount */
-    struct merge_paths overwritten; /* at and below these, the release wins */
-    bool is_new;                    /* the volume has no files and no manifest */
+    /* The release wins at these paths. Below them, it wins conflicts over texts, and may
+     * delete among the service's files. */
+    struct merge_paths overwritten;
+    bool is_new; /* the volume has no files and no manifest */
 
     struct merge_entries questions; /* VF_STAT and VF_LIST orders */
     struct merge_entries found;     /* the responses to VF_STAT */

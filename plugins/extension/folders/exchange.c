@@ -73,6 +73,7 @@ static struct vf_entry entry_to_keep(const struct vf_entry *e, const struct vf_e
     kept.offset = e->offset;
     kept.is_extra = e->is_extra;
     kept.is_tracked = e->is_tracked;
+    kept.is_listed = e->is_listed;
     kept.is_seed = e->is_seed;
     vf_set_hash(kept.was, e->was);
     /* The service has made the same change already, so no rollback takes it back. */
@@ -225,6 +226,7 @@ static void plan_exchange(struct exchange *x)
         struct vf_entry e = fld_list_get(&x->record, x->goal.v[i].path);
         e.is_extra = x->goal.v[i].is_extra;
         e.is_tracked = x->goal.v[i].is_tracked;
+        e.is_listed = x->goal.v[i].is_listed;
         e.is_seed = x->goal.v[i].is_seed;
         if (is_same_hash(e.hash, VF_ABSENT) && is_same_hash(e.was, VF_ABSENT)) {
             MU_VEC_PUSH(&x->plan, e);

@@ -199,10 +199,14 @@ static void answer(const struct world *w,
 
 /* ---- a driver ---- */
 
-static bool is_named(const struct world *w, const struct run *r, size_t i)
+static bool is_named(const struct run *r, size_t i)
 {
-    return r->overwritten >= 0 && (r->overwritten == (int)i ||
-                                   lies_below(w->names[i], w->names[r->overwritten]));
+    return r->overwritten == (int)i;
+}
+
+static bool is_below_named(const struct world *w, const struct run *r, size_t i)
+{
+    return r->overwritten >= 0 && lies_below(w->names[i], w->names[r->overwritten]);
 }
 
 static bool is_new_volume(const struct volume *v)
@@ -226,6 +230,7 @@ static void decide(const struct world *w,
         struct vf_entry e = entry_of(w, i, n);
         e.is_fill = is_file(n) && n.author == BY_LAPTOP;
         e.is_tracked = !e.is_fill;
+        e.is_text = is_file(n) && !is_binary(n);
         if (base->path != NULL) {
             MU_VEC_PUSH(&m->base, *base);
         }
@@ -299,8 +304,10 @@ static bool run_merge(const struct world *w, struct volume *v, struct run *r)
         store_manifest(w, v, &m, false);
         /* The user has given these files to the release, even if the merge crashes. */
         for (size_t i = 0; i < PATHS; i++) {
-            if (is_named(w, r, i) && r->tree->at[i].author == BY_RELEASE &&
-                merge_find(&m.target, w->names[i]) != NULL) {
+            if (r->outcomes[i] == MERGE_WRITE
+                    ? is_named(r, i) || is_below_named(w, r, i)
+                    : is_named(r, i) && is_file(r->tree->at[i]) &&
+                          r->tree->at[i].author == BY_RELEASE) {
                 v->files.at[i].author = BY_RELEASE;
             }
         }
@@ -335,32 +342,41 @@ static void check_changed_path(const struct world *w,
                                size_t i)
 {
     const struct node old = before->files.at[i], now = w->volume.files.at[i];
-    EXPECT(w, i, !is_unsaved(w, before, i) && !old.is_open);
+    /* A named directory only resolves conflicts, and only over texts. */
+    bool is_resolved =
+        is_below_named(w, r, i) && !is_binary(old) &&
+        strcmp(before->manifest[i].was, entry_of(w, i, r->tree->at[i]).hash) != 0;
+    EXPECT(w, i, !old.is_open && (!is_unsaved(w, before, i) || is_resolved));
     /* A copy in the project gives a deploy no right to delete the original. */
     EXPECT(
         w, i,
-        !(is_file(old) && old.author == BY_SERVICE && r->tree->at[i].content == ABSENT));
+        !(is_file(old) && old.author == BY_SERVICE && r->tree->at[i].content == ABSENT) ||
+            (is_resolved && !before->manifest[i].is_seed));
     for (size_t k = 0; k < PATHS; k++) {
         if (is_unsaved(w, before, k) || before->files.at[k].is_open) {
-            EXPECT(w, i, !(is_log_of(w, k, i) && is_binary(old)));
+            EXPECT(w, i,
+                   !(is_log_of(w, k, i) && is_binary(old) &&
+                     is_binary(before->files.at[k])));
             EXPECT(w, i,
                    !(is_log_of(w, i, k) && is_binary(before->files.at[k]) &&
-                     (is_file(old) || is_file(now))));
+                     (is_binary(old) || is_binary(now))));
         }
         /* An imported database is the service's, even before it has written to it. */
         if (before->files.at[k].author == BY_LAPTOP && is_binary(before->files.at[k]) &&
             !(is_file(r->tree->at[k]) && r->tree->at[k].author == BY_RELEASE) &&
             !before->manifest[k].is_tracked &&
             strcmp(before->manifest[k].was, before->manifest[k].hash) == 0) {
-            EXPECT(w, i, !(is_log_of(w, i, k) && is_file(now)));
+            EXPECT(w, i, !(is_log_of(w, i, k) && is_binary(now)));
         }
         if (is_file(old) && r->tree->at[i].content == ABSENT) {
             EXPECT(w, i,
                    !(merge_is_conflict(r->outcomes[k]) &&
                      lies_below(w->names[i], name_of(w, parent_of(w, k)))));
             EXPECT(w, i,
-                   !(lies_below(w->names[i], LISTED) && lies_below(w->names[k], LISTED) &&
-                     is_file(before->files.at[k]) && before->manifest[k].path == NULL));
+                   is_below_named(w, r, i) || !(lies_below(w->names[i], LISTED) &&
+                                                lies_below(w->names[k], LISTED) &&
+                                                is_file(before->files.at[k]) &&
+                                                before->manifest[k].path == NULL));
         }
     }
 }
@@ -380,12 +396,13 @@ check_safety(const struct world *w, const struct volume *before, const struct ru
             EXPECT(w, i, is_new_volume(before) || is_resumed);
         }
         /* Overwriting names only the release's files. */
-        if (!is_named(w, r, i) || before->manifest[i].path == NULL) {
+        if (before->manifest[i].path == NULL) {
             EXPECT(w, i,
                    !is_unsaved(w, before, i) ||
-                       (is_named(w, r, i) && r->tree->at[i].content != ABSENT));
+                       ((is_named(r, i) || is_below_named(w, r, i)) &&
+                        r->tree->at[i].content != ABSENT));
         }
-        if (!is_named(w, r, i)) {
+        if (!is_named(r, i)) {
             check_changed_path(w, before, r, i);
         }
     }
@@ -403,21 +420,22 @@ check_freedom(const struct world *w, const struct volume *before, const struct r
                           strcmp(before->manifest[i].hash, entry_of(w, i, old).hash) == 0;
         bool is_beside_database = old.is_open;
         for (size_t k = 0; k < PATHS; k++) {
-            is_beside_database |= is_log_of(w, i, k) && is_binary(before->files.at[k]);
+            is_beside_database |= is_log_of(w, i, k) && is_binary(before->files.at[k]) &&
+                                  (is_binary(old) || is_binary(goal));
             is_beside_database |=
-                is_log_of(w, k, i) && is_binary(old) && is_file(before->files.at[k]);
+                is_log_of(w, k, i) && is_binary(old) && is_binary(before->files.at[k]);
         }
-        if (is_harmless && (is_named(w, r, i) || (is_as_sent && !is_beside_database))) {
+        if (is_harmless && (is_named(r, i) || (is_as_sent && !is_beside_database))) {
             EXPECT(w, i, !merge_is_conflict(r->outcomes[i]));
         }
         /* What the release does not change is never in its way. */
         const struct vf_entry e = entry_of(w, i, goal), *sent = &before->manifest[i];
-        if (!is_named(w, r, i) && strcmp(sent->was, e.hash) == 0 &&
+        if (!is_named(r, i) && strcmp(sent->was, e.hash) == 0 &&
             strcmp(sent->hash, e.hash) == 0) {
             EXPECT(w, i, r->outcomes[i] == MERGE_NOTHING);
         }
         /* Neither is a change that it takes back after a crash. */
-        if (!is_named(w, r, i) && goal.author == BY_RELEASE &&
+        if (!is_named(r, i) && goal.author == BY_RELEASE &&
             strcmp(sent->was, e.hash) == 0 && is_unsaved(w, before, i)) {
             EXPECT(w, i, r->outcomes[i] == MERGE_NOTHING);
         }
@@ -431,7 +449,7 @@ static void check_result(const struct world *w, const struct run *r)
         bool is_released = goal.author != BY_LAPTOP &&
                            (is_file(goal) || (is_file(now) && now.author == BY_RELEASE));
         if (is_released &&
-            (!w->volume.is_touched[i] || (is_named(w, r, i) && is_file(goal)))) {
+            (!w->volume.is_touched[i] || (is_named(r, i) && is_file(goal)))) {
             EXPECT(w, i, now.content == goal.content);
         }
     }
