@@ -8,6 +8,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/translate/anonymous.h"
 #include "cli/translate/facts.h"
 
 struct unguarded_search {
@@ -60,10 +61,10 @@ static int find_unnamed(struct cli_session *s, const json_t *app, json_t *paths)
             "data this release would lose. %s",
             cli_text(app, "id"), cli_text(facts, "unknown"));
     }
-    json_array_foreach (json_object_get(facts, "volumes"), i, one) {
-        if (json_is_string(one)) {
-            put_path(paths, json_string_value(one), json_string_length(one), true);
-        }
+    const char *target;
+    json_auto_t *declared = cmp_image_volumes(facts);
+    json_object_foreach (declared, target, one) {
+        put_path(paths, target, strlen(target), true);
     }
     json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
                         one) {
@@ -105,7 +106,12 @@ find_anonymous(const struct unguarded_search *u, const json_t *old, const json_t
     }
     const json_t *temporary = json_object_get(u->stack->temporary_paths, id);
     json_auto_t *paths = json_object();
-    int status = find_unnamed(u->s, old, paths);
+    const json_t *unguarded = json_object_get(u->stack->unguarded_paths, id);
+    for (size_t i = 0; i < json_array_size(unguarded); i++) {
+        path = json_string_value(json_array_get(unguarded, i));
+        put_path(paths, path, strlen(path), true);
+    }
+    int status = cli_is_described(old) ? CLI_DONE : find_unnamed(u->s, old, paths);
     json_object_foreach (paths, path, is_unnamed) {
         if (json_is_true(is_unnamed) && !has_text(temporary, path)) {
             add_anonymous_hazard(u->hazards, id, path);
@@ -123,9 +129,6 @@ int cli_unguarded_find(struct cli_session *s,
     size_t i;
     const json_t *old;
     json_array_foreach (stack->cluster.apps, i, old) {
-        if (cli_is_described(old)) {
-            continue;
-        }
         const json_t *now =
             cli_find(json_object_get(stack->group, "apps"), "id", cli_text(old, "id"));
         int status = find_anonymous(&u, old, now);

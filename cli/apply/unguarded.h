@@ -1,6 +1,6 @@
 /* Finds the anonymous volumes that a Compose release would destroy, and that the leader
  * cannot see. A stored service without a description from its file may have such volumes,
- * which only its image names. */
+ * which only its image names. So may a service whose image has a relative VOLUME. */
 #ifndef MU_CLI_APPLY_UNGUARDED_H
 #define MU_CLI_APPLY_UNGUARDED_H
 

@@ -6,6 +6,9 @@
 
 #include "cli/translate/apps.h"
 
+/* Return a new object whose keys are the image's VOLUMEs as clean, absolute paths. A
+ * value tells whether the image has written a relative path. `facts` may be NULL. */
+json_t *cmp_image_volumes(const json_t *facts);
 /* Call this after cmp_volumes_plan(). */
 void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a);
 

@@ -86,6 +86,7 @@ struct cli_stack {
     struct cli_scans *scans; /* owned; see cli/volumes/scan.h */
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
+    json_t *unguarded_paths; /* an app's id -> the VOLUMEs that its definition lacks */
     json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
 
     /* From each message of kept_defaults.h to whether it is about a default. */

@@ -8,6 +8,7 @@
 #include "apps/compose/conventions.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "cli/translate/anonymous.h"
 #include "cli/translate/carried.h"
 #include "cli/translate/copies.h"
 #include "cli/translate/engine/hooks.h"
@@ -73,10 +74,14 @@ cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *pa
                                           path[0] == '/' ? cmp_absolute(r, path) : path));
 }
 
+static bool is_free_target(struct cmp_run *r, const struct cmp_app *a, const char *path)
+{
+    return path[0] == '/' && entry_at(r, a, path) == NULL && !has_tmpfs_at(r, a, path);
+}
+
 static void add_image_volume(struct cmp_run *r, struct cmp_app *a, const char *path)
 {
-    if (path != NULL && path[0] == '/' && entry_at(r, a, path) == NULL &&
-        !has_tmpfs_at(r, a, path)) {
+    if (is_free_target(r, a, path)) {
         struct cmp_node *entry = cmp_new(r, CLI_NODE_MAP, a->service);
         cmp_put_text(r, entry, "type", "volume");
         cmp_put_text(r, entry, "target", cmp_absolute(r, path));
@@ -85,17 +90,37 @@ static void add_image_volume(struct cmp_run *r, struct cmp_app *a, const char *p
     }
 }
 
+/* A service that 0.6.0 has deployed keeps the data of a relative VOLUME in its container,
+ * and the leader does not know that. So the persistent volume waits for a restart, and
+ * cli/apply/unguarded.h guards that restart. Returns true if the volume must wait. */
+static bool
+guard_relative_volume(struct cmp_apps *all, const struct cmp_app *a, const char *path)
+{
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
+    if (cli_integer(app, "instances") == 0 || cmp_stored_volume(app, path) != NULL ||
+        !is_free_target(all->r, a, path)) {
+        return false;
+    }
+    cmp_json_add(all->out->unguarded_paths, a->id, json_string(path));
+    return !cmp_rides_along(all, a, false);
+}
+
 static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
 {
     size_t i;
     const json_t *v, *app = cli_find(all->cluster->apps, "id", a->id);
-    json_array_foreach (json_object_get(a->image_facts, "volumes"), i, v) {
-        add_image_volume(all->r, a, json_string_value(v));
+    const char *path;
+    json_auto_t *declared = cmp_image_volumes(a->image_facts);
+    json_object_foreach (declared, path, v) {
+        /* A job's container gets the volume anyway, and a changed job may run again. */
+        if (!json_is_true(v) || (!a->is_job && !guard_relative_volume(all, a, path))) {
+            add_image_volume(all->r, a, path);
+        }
     }
     /* While nobody can tell what the image declares, the service keeps what it has. */
     json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
                         v) {
-        const char *path = cli_text(v, "containerPath");
+        path = cli_text(v, "containerPath");
         if (a->image_facts == NULL &&
             cli_is(v, "hostPath", cmp_anonymous_volume_name(all->r, a->name, path))) {
             add_image_volume(all->r, a, path);

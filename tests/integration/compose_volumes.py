@@ -144,6 +144,22 @@ def volumes_without_a_name_are_persistent():
         check(p.place("a", "/y") == before, "another order finds the same data")
 
 
+def a_relative_volume_of_the_image_is_persistent():
+    relative = {"/muster/image-facts": {"volumes": ["data", "./cache/", "."]}}
+    with project() as p:
+        p.answers = relative
+        p.release(a=["v:/cache"])
+        check([p.place("a", "/cache"), p.place("a", "/")] == [("a", "v"), None] and p.place("a", "/data"), "the paths start at the root", p.apps)
+    for more in {}, {"deploy": {"mode": "global"}}:
+        with project() as p:
+            p.release(a=more)  # This is what 0.6.0 stores.
+            p.apps["a"].setdefault("instances", 1)
+            p.answers = relative
+            check(more or p.run("diff", a=more) == 0, "an unchanged service keeps running", p.said, p.sent)
+            p.refuses("destroys the data of /shop/a in /data", "apply", a={**more, "command": "other"})
+            check(more or "at-a-data" in json.dumps(p.sent), "the next container gets a persistent volume", p.sent)
+
+
 def shared_volumes_stay_where_they_are():
     with project() as p:
         p.release(a=["v:/v"], b={"volumes": ["w:/w"], "deploy": {"placement": {"constraints": ["node.labels.disk == ssd"]}}}, c=["w:/w:ro"])
@@ -322,6 +338,7 @@ def a_backup_goes_to_the_app_that_has_the_volume():
 
 
 if __name__ == "__main__":
-    cluster.main(volumes_without_a_name_are_persistent, shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
+    cluster.main(volumes_without_a_name_are_persistent, a_relative_volume_of_the_image_is_persistent,
+                 shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
                  folders_keep_their_kind, a_directory_of_data_gets_only_tracked_files,
                  apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)

@@ -159,7 +159,7 @@ def a_volume_of_the_image_is_part_of_the_persistent_one():
     mounts = [{"containerPath": "v", "mode": "RW", "persistent": {"size": 10}}, {"containerPath": "/data", "hostPath": "v", "mode": "RW"}]
     for containerizer in "docker", "native":
         with Both(containerizer) as c:
-            c.add_image("db", [*layers(), files], Cmd=["sh", "-c", line], User="web", Volumes={"/data/db/wal/": {}, "/data/db": {}})
+            c.add_image("db", [*layers(), files], Cmd=["sh", "-c", line], User="web", Volumes={"data": {}, "data/db/wal/": {}, "/data/db": {}})
 
             def restarted(name, task, change=lambda: None):
                 c.stop(f"{name}-docker")

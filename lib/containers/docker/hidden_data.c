@@ -102,7 +102,10 @@ void dkr_hidden_data_find(const struct mu_strings *targets,
                           struct mu_strings *out)
 {
     for (size_t i = 0; i < declared->count; i++) {
-        const char *path = declared->v[i];
+        mu_auto_free char *path = clean_declared_path(declared->v[i]);
+        if (path == NULL) {
+            continue;
+        }
         const char *above = mount_above(targets, path);
         const char *keeper = mount_above(keepers, path);
         if (above == NULL || keeper == NULL || !dkr_equal(above, keeper)) {
