@@ -58,7 +58,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "mapping, until you undo it with --port=OLD=OLD. Can be repeated."},
     [CLI_KEEP_MOUNT_DATA] = {"keep-mount-data", 0, NULL, CLI_NOTHING,
                              "For a Compose file: give a relative path the data of the "
-                             "path that it replaces at the same target."},
+                             "path that it replaces."},
     [CLI_DROP_DEFAULTS] =
         {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
          "For a Compose file: deploy even if a service could be harmed by losing a "

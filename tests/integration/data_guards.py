@@ -245,6 +245,41 @@ def a_path_is_guarded_when_more_changes():
         p.do("compose -p @ up -d --remove-orphans --allow-data-loss")
 
 
+def a_rename_is_guarded_when_the_target_changes_too():
+    with Project("target", "deployer") as p:
+        def write(*mounts, **others):
+            p.write({"db": {"volumes": mounts}, **{name: {"volumes": [mount]} for name, mount in others.items()}})
+        up = "compose -p @ up -d"
+        (p.dir / "app.conf").write_text("settings")
+        for name in "conf", "config":
+            (p.dir / name).mkdir()
+            (p.dir / name / "rule").write_text("settings")
+        write("./data:/data", "./app.conf:/app.conf", "./conf:/conf")
+        p.do(up)
+        p.shell("db", "touch /data/order")
+        # These changes are harmless. In turn: project files are renamed, a target moves, a single file goes, and a path goes to another service.
+        write("./data:/data", "./config:/config")
+        p.do(up)
+        write("./data:/moved", "./config:/config", "./app.conf:/app.conf")
+        p.do(up)
+        write("./data:/moved", "./config:/config", "./logs:/logs")
+        p.do(up)
+        write("./data:/moved", "./config:/config", "./cache:/cache", shipper="./logs:/logs")
+        p.do(f"{up} --allow-shared-data")
+
+        kept = "./config:/config", "./cache:/cache"
+        write("./storage:/storage", "./spool:/spool", *kept, shipper="./logs:/logs")
+        p.refuses("the new, empty directory", [(up, None)], flag="--keep-mount-data.*--allow-data-loss")
+        p.refuses("cannot tell which path", [(f"{up} --keep-mount-data", None)], flag="target /moved")
+        write("./storage:/storage", *kept, shipper="./logs:/logs")
+        p.refuses("the new, empty directory ./storage at /storage, in place of the data of ./data", [(up, None)])
+        works, said = p.attempt("compose -p @ run --rm db true")
+        check(not works and "would start empty" in said, "a run does not create the empty directory", said)
+        for flag in "--keep-mount-data", "":
+            p.do(f"{up} {flag}")
+            p.shell("db", "test -e /storage/order")
+
+
 def the_bridge_form_does_not_drop_a_volume():
     for who in USERS:
         with Project("form", who) as p:
@@ -275,7 +310,7 @@ if __name__ == "__main__":
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
                 cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_a_flag, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
-                             a_path_is_guarded_when_more_changes,
+                             a_path_is_guarded_when_more_changes, a_rename_is_guarded_when_the_target_changes_too,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

@@ -72,7 +72,8 @@ const char *cmp_moved_paths_volume(const struct cmp_moved_paths *moved,
 struct move_search {
     struct cmp_apps *all;
     struct cmp_moved_paths *moved;
-    const char *directory; /* the project's; NULL: not known */
+    const char *directory;    /* the project's; NULL: not known */
+    bool takes_other_targets; /* a replacement need not have the stored target */
 };
 
 typedef void (*stored_path_cb)(const struct move_search *s,
@@ -177,27 +178,85 @@ static bool has_whole_volume(const json_t *app, const json_t *mount, const char 
                : strcmp(below, "/.") == 0;
 }
 
-/* Returns the entry of the service that mounts another path in place of the stored one,
- * if that path has no volume yet. */
+/* Does the entry mount a path that has no volume yet, and could take this one? */
+static bool
+is_new_path(const struct move_search *s, const struct cmp_node *entry, const char *volume)
+{
+    const char *key = cmp_text(entry, "path_key", NULL);
+    if (key == NULL || cmp_member(s->moved->volumes, key) != NULL ||
+        is_taken(s->moved, volume, key)) {
+        return false;
+    }
+    const char *own =
+        first_name_of(s->all->r, key, plug_has_made_name(volume, PLUG_NAME_OF_FILE));
+    return cmp_store_keeper(s->all, own, NULL) == NULL;
+}
+
+static bool has_overlap(const struct cmp_node *paths, const char *key)
+{
+    CMP_EACH(n, paths)
+    {
+        if (cmp_lies_in(key, n->key) || cmp_lies_in(n->key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Has the file dropped the path of this stored mount? A mount of a part of the path keeps
+ * the volume. */
+static bool is_dropped_path(const struct move_search *s, const json_t *mount)
+{
+    const char *volume = cli_text(mount, "volume");
+    CMP_EACH(path, s->moved->mounted)
+    {
+        if (cmp_lies_in(path->key, cli_text(mount, "source"))) {
+            return false;
+        }
+    }
+    return plug_compose_is_relative(cli_mount_kind(mount)) &&
+           cli_mount_kind(mount) != MU_COMPOSE_FILES &&
+           !cli_is(mount, "target", volume) && !is_taken(s->moved, volume, "");
+}
+
+/* Returns the entry of the service that mounts a new path in place of the stored one, or
+ * NULL. *out_choices counts the entries that could be meant. */
 static const struct cmp_node *find_replacement(const struct move_search *s,
                                                const struct cmp_app *a,
-                                               const json_t *mount)
+                                               const json_t *mount,
+                                               size_t *out_choices)
 {
-    struct cmp_run *r = s->all->r;
-    const char *volume = cli_text(mount, "volume");
+    const struct cmp_node *elsewhere = NULL;
+    size_t choices = 0;
     CMP_EACH(entry, cmp_get(a->service, "volumes"))
     {
-        const char *key = cmp_text(entry, "path_key", NULL);
-        if (key == NULL || cmp_member(s->moved->volumes, key) != NULL ||
-            is_taken(s->moved, volume, key) ||
-            !cli_is(mount, "target", cmp_absolute(r, cmp_text(entry, "target", "/")))) {
+        if (!is_new_path(s, entry, cli_text(mount, "volume"))) {
             continue;
         }
-        const char *own =
-            first_name_of(r, key, plug_has_made_name(volume, PLUG_NAME_OF_FILE));
-        return cmp_store_keeper(s->all, own, NULL) == NULL ? entry : NULL;
+        if (cli_is(mount, "target",
+                   cmp_absolute(s->all->r, cmp_text(entry, "target", "/")))) {
+            *out_choices = 1;
+            return entry;
+        }
+        if (s->takes_other_targets && !cmp_is(entry, "read_only", "true") &&
+            is_dropped_path(s, mount) &&
+            !has_overlap(s->moved->volumes, cmp_text(entry, "path_key", ""))) {
+            elsewhere = entry;
+            choices++;
+        }
     }
-    return NULL;
+    *out_choices = choices;
+    return elsewhere;
+}
+
+static size_t count_dropped_paths(const struct move_search *s, const json_t *app)
+{
+    size_t i, count = 0;
+    const json_t *mount;
+    json_array_foreach (json_object_get(cli_description(app), "mounts"), i, mount) {
+        count += is_dropped_path(s, mount);
+    }
+    return count;
 }
 
 /* The leader's guard takes the same services for renamed ones. */
@@ -218,12 +277,22 @@ claim_replaced(const struct move_search *s, const json_t *app, const json_t *mou
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
         bool is_same = cli_is(app, "id", a->id) || is_renamed_to(all, app, a);
-        const struct cmp_node *entry = is_same ? find_replacement(s, a, mount) : NULL;
+        size_t choices = 0;
+        const struct cmp_node *entry =
+            is_same ? find_replacement(s, a, mount, &choices) : NULL;
         const char *key = cmp_text(entry, "path_key", "");
         if (entry == NULL) {
             continue;
         }
-        if (has_whole_volume(app, mount, key)) {
+        bool has_target =
+            cli_is(mount, "target", cmp_absolute(all->r, cmp_text(entry, "target", "/")));
+        if (!has_target && (choices > 1 || count_dropped_paths(s, app) > 1)) {
+            cmp_error(all->r, entry,
+                      "--keep-mount-data cannot tell which path gets the data of %s. "
+                      "First deploy that path with the target %s, and then change the "
+                      "target.",
+                      cli_text(mount, "source"), cli_text(mount, "target"));
+        } else if (has_whole_volume(app, mount, key)) {
             claim_volume(s, key, mount);
         } else {
             cmp_warn(all->r, entry,
@@ -242,9 +311,10 @@ refuse_replacing_run(const struct move_search *s, const json_t *app, const json_
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
         bool is_run_of_app = a->original != NULL && cli_is(app, "id", a->original->id);
+        size_t choices;
         const struct cmp_node *entry =
             is_run_of_app && cli_mount_kind(mount) == MU_COMPOSE_DATA
-                ? find_replacement(s, a->original, mount)
+                ? find_replacement(s, a->original, mount, &choices)
                 : NULL;
         if (entry != NULL && !cmp_is(entry, "read_only", "true")) {
             cmp_error(all->r, entry,
@@ -261,8 +331,9 @@ warn_of_renamed(const struct move_search *s, const json_t *app, const json_t *mo
 {
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        size_t choices;
         const struct cmp_node *entry = !a->is_left_out && is_renamed_to(all, app, a)
-                                           ? find_replacement(s, a, mount)
+                                           ? find_replacement(s, a, mount, &choices)
                                            : NULL;
         if (entry != NULL && cli_mount_kind(mount) == MU_COMPOSE_DATA) {
             cmp_warn(
@@ -290,10 +361,15 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
             }
         }
     }
-    const struct move_search s = {all, out, cmp_description_directory(all)};
+    struct move_search s = {all, out, cmp_description_directory(all), false};
     each_stored_path(&s, claim_unmoved);
     each_stored_path(&s, claim_moved);
     each_stored_path(&s, claim_by_key);
+    /* A path at the same target has the first claim. */
+    if (all->keeps_mount_data) {
+        each_stored_path(&s, claim_replaced);
+    }
+    s.takes_other_targets = true;
     each_stored_path(&s, all->keeps_mount_data ? claim_replaced : refuse_replacing_run);
     if (!all->keeps_mount_data && !all->prunes) {
         each_stored_path(&s, warn_of_renamed);

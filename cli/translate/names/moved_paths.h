@@ -4,8 +4,9 @@
  * which path has it now. A path takes over the volume of another one
  *
  * - if both are the same directory of the repository, because the Compose file has moved;
- * - with --keep-mount-data, if it replaces the other one at the same target. The
- *   service may have been removed in between, or be renamed at the same time.
+ * - with --keep-mount-data, if it replaces the other one: at the same target, or as the
+ *   only new path of a service that drops only the other one. The service may have been
+ *   removed in between, or be renamed at the same time.
  *
  * The key of a path is as in paths.c: ".", "./data", "../data" or "~/data". */
 #ifndef MU_CLI_TRANSLATE_NAMES_MOVED_PATHS_H

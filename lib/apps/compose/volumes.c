@@ -14,6 +14,11 @@ static struct plug_volume_meaning whole_source(uint32_t kind, const char *source
                                         source != NULL ? strlen(source) : 0};
 }
 
+bool plug_volume_is_file(const char *volume)
+{
+    return plug_has_made_name(volume, PLUG_NAME_OF_FILE);
+}
+
 /* The checksum in the name is that of its first word, a colon and the path. */
 bool plug_volume_is_named_after(const char *volume, const char *path)
 {

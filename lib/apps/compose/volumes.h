@@ -27,6 +27,8 @@ struct plug_volume_meaning plug_sized_volume_meaning(const struct mu_app *app,
  */
 const char *plug_volume_path(const struct mu_app *app, const char *volume);
 
+/* Does the volume hold a single file of a relative path, instead of a directory? */
+bool plug_volume_is_file(const char *volume);
 /* False if the relative path has taken over the volume of another one. */
 bool plug_volume_is_named_after(const char *volume, const char *path);
 /* Has a deploy recorded the volume's key, because it may differ from the volume's name?

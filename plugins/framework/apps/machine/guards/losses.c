@@ -102,9 +102,40 @@ static bool has_volume(const struct scheduler *s, const struct plug_mount *m)
     return false;
 }
 
-/* The mount of `next` that would hide the data of a relative path of `former` behind a
- * new directory, or NULL. */
+static bool has_other_writer(const struct scheduler *s,
+                             const struct proposal *p,
+                             const char *id,
+                             const struct plug_mount *m)
+{
+    for (const struct mu_omap_entry *e = NULL;
+         (e = writing_next_sibling(s, id, e)) != NULL;) {
+        if (plug_writes(writing_next(p, e->value), m)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Could `other` be a relative path of this kind under a new name? */
+static bool may_replace(const struct scheduler *s,
+                        const struct scheduler_change *c,
+                        uint32_t old_kind,
+                        const struct plug_mount *other)
+{
+    if (other->kind != PLUG_MOUNT_DATA || has_volume(s, other)) {
+        return false;
+    }
+    /* The project's files may replace the project's files, as when a directory with
+     * configuration is renamed. They cannot replace what only services have written. */
+    uint32_t kind = plug_volume_meaning(c->to, other->source).kind;
+    return kind == MU_COMPOSE_DATA ||
+           (kind == MU_COMPOSE_BOTH && old_kind == MU_COMPOSE_DATA);
+}
+
+/* The mount of `next` that would give the service a new directory in place of the data of
+ * a relative path of `former`, or NULL. */
 static const struct plug_mount *find_replacement(const struct scheduler *s,
+                                                 const struct proposal *p,
                                                  const struct scheduler_change *c,
                                                  const struct mu_app *former,
                                                  const struct plug_mount *m,
@@ -114,22 +145,24 @@ static const struct plug_mount *find_replacement(const struct scheduler *s,
     if (!plug_compose_is_relative(old_kind) || !has_volume(s, m)) {
         return NULL;
     }
+    const struct plug_mount *elsewhere = NULL;
     for (size_t i = 0; i < next->count; i++) {
         const struct plug_mount *other = &next->v[i];
-        if (other->kind != PLUG_MOUNT_DATA ||
-            !plug_is_same_path(other->target, m->target) || has_volume(s, other)) {
+        if (!may_replace(s, c, old_kind, other)) {
             continue;
         }
-        /* The project's files may replace the project's files, as when a directory with
-         * configuration is renamed. They cannot replace what only services have written.
-         */
-        uint32_t kind = plug_volume_meaning(c->to, other->source).kind;
-        if (kind == MU_COMPOSE_DATA ||
-            (kind == MU_COMPOSE_BOTH && old_kind == MU_COMPOSE_DATA)) {
+        if (plug_is_same_path(other->target, m->target)) {
             return other;
         }
+        if (elsewhere == NULL && other->is_writable &&
+            other->origin == PLUG_ORIGIN_HOST_PATH &&
+            plug_volume_is_file(other->source) == plug_volume_is_file(m->source)) {
+            elsewhere = other;
+        }
     }
-    return NULL;
+    /* A rename may change the target too. But a path that another service still writes to
+     * has not been renamed. */
+    return elsewhere != NULL && !has_other_writer(s, p, former->id, m) ? elsewhere : NULL;
 }
 
 static void add_replaced_folder(struct proposal *p,
@@ -145,7 +178,7 @@ static void add_replaced_folder(struct proposal *p,
     mu_auto_free char *text = mu_xasprintf(
         "%s would get the new%s directory %s at %s, in place of the data of %s%s%s.",
         plug_app_name(c->to), is_empty ? ", empty" : "",
-        after != NULL ? after : fresh->source, old->target,
+        after != NULL ? after : fresh->source, fresh->target,
         before != NULL ? before : old->source, is_renamed ? " in " : "",
         is_renamed ? plug_app_name(former) : "");
     hazards_add(&p->hazards, &(struct mu_hazard){.kind = MU_HAZARD_REPLACED_FOLDER,
@@ -176,7 +209,7 @@ static void find_losses_of(const struct scheduler *s,
             !plug_is_temporary_path(c->to, &next, m->target)) {
             add_anonymous_loss(p, c, m);
         } else if (is_running_service && is_unmounted(m, &next)) {
-            const struct plug_mount *fresh = find_replacement(s, c, c->from, m, &next);
+            const struct plug_mount *fresh = find_replacement(s, p, c, c->from, m, &next);
             if (fresh != NULL) {
                 add_replaced_folder(p, c, c->from, m, fresh);
             } else {
@@ -202,20 +235,6 @@ static void find_losses_of_orphan(const struct scheduler *s,
     }
 }
 
-static bool has_other_writer(const struct scheduler *s,
-                             const struct proposal *p,
-                             const char *id,
-                             const struct plug_mount *m)
-{
-    for (const struct mu_omap_entry *e = NULL;
-         (e = writing_next_sibling(s, id, e)) != NULL;) {
-        if (plug_writes(writing_next(p, e->value), m)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* `former` is the service of `c` under another name, or after its removal. */
 static void find_data_left_behind(const struct scheduler *s,
                                   struct proposal *p,
@@ -233,7 +252,7 @@ static void find_data_left_behind(const struct scheduler *s,
         if (m.target == NULL || !m.is_writable || !is_unmounted(&m, &next)) {
             continue;
         }
-        const struct plug_mount *fresh = find_replacement(s, c, former, &m, &next);
+        const struct plug_mount *fresh = find_replacement(s, p, c, former, &m, &next);
         if (fresh != NULL && !has_other_writer(s, p, former->id, &m)) {
             add_replaced_folder(p, c, former, &m, fresh);
         }
