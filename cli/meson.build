@@ -90,6 +90,7 @@ cli_sources = files(
     'translate/mounts.c',
     'translate/names/moved_paths.c',
     'translate/names/project_name.c',
+    'translate/names/renewals.c',
     'translate/names/volume_keys.c',
     'translate/networks.c',
     'translate/path_plan.c',

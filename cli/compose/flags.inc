@@ -40,6 +40,9 @@ VERB_FLAG(VERB_RECREATE, "force-recreate", 0, NULL, CLI_NOTHING,
           "Also restart the services that have not changed.")
 VERB_FLAG(VERB_NO_RECREATE, "no-recreate", 0, NULL, CLI_NOTHING,
           "Do not recreate running services.")
+VERB_FLAG(VERB_RENEW, "renew-anon-volumes", 'V', NULL, CLI_NOTHING,
+          "Recreate the services with new anonymous volumes. The old volumes keep their "
+          "data until 'muster volume delete'.")
 VERB_FLAG(VERB_SCALE, "scale", 0, "SERVICE=N", CLI_TEXT,
           "Run N instances, overriding the Compose file. Can be repeated.")
 VERB_FLAG(VERB_PULL, "pull", 0, "POLICY", CLI_TEXT,

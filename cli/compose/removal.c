@@ -10,8 +10,8 @@
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/projects/requests.h"
+#include "cli/translate/names/renewals.h"
 #include "cli/translate/stores.h"
-#include "cli/translate/volumes.h"
 #include "kit/texts.h"
 
 /* ---- the selected volumes ---- */
@@ -80,10 +80,13 @@ static int add_named_volume(struct verb *v,
 
 /* Anonymous volumes may come from the image, so only the stored definition has them all.
  * Without files, it also tells the named ones. */
-static void add_mounted_volumes(struct verb *v, const json_t *app, struct mu_strings *out)
+static void add_mounted_volumes(struct verb *v,
+                                const json_t *project,
+                                const json_t *app,
+                                struct mu_strings *out)
 {
-    size_t i;
-    const json_t *mount;
+    size_t i, k;
+    const json_t *mount, *row;
     json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
                         mount) {
         const char *source = cli_text(mount, "hostPath");
@@ -91,8 +94,15 @@ static void add_mounted_volumes(struct verb *v, const json_t *app, struct mu_str
         const char *anonymous =
             cmp_anonymous_volume_name(&v->texts, strrchr(cli_text(app, "id"), '/') + 1,
                                       cli_text(mount, "containerPath"));
-        if (v->outline == NULL || strcmp(name, anonymous) == 0) {
+        if (v->outline == NULL || plug_volume_number(name, anonymous) > 0) {
             mu_strings_add(out, name);
+        }
+        /* The next `up` would return to a volume that `up -V` has replaced. */
+        json_array_foreach (json_object_get(project, "volumes"), k, row) {
+            if (plug_volume_number(name, anonymous) > 0 && !cli_is(row, "path", name) &&
+                plug_volume_number(cli_text(row, "path"), anonymous) > 0) {
+                mu_strings_add(out, cli_text(row, "path"));
+            }
         }
     }
 }
@@ -130,7 +140,7 @@ static int find_selected_volumes(struct verb *v,
         if (plug_is_listed(&selection->paths, id) &&
             (v->outline == NULL ||
              json_object_get(services, verb_service_name(v, id)) != NULL)) {
-            add_mounted_volumes(v, row, out);
+            add_mounted_volumes(v, project, row, out);
         }
     }
     return status;

@@ -221,7 +221,8 @@ void verb_print_summary(struct verb *v, const struct cli_applied *applied)
     if (s->left_watch) {
         cli_say(s, "Done. The cluster still monitors this release. Use --wait to wait "
                    "for the result.");
-    } else if (applied->has_changed || verb_has(v, VERB_RECREATE)) {
+    } else if (applied->has_changed || verb_has(v, VERB_RECREATE) ||
+               verb_has(v, VERB_RENEW)) {
         cli_say(s, "Done.");
     } else {
         cli_say(s, "Done. Nothing to change.");

@@ -54,6 +54,13 @@ static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *
     }
 }
 
+/* As under Docker Compose, -V includes --force-recreate. That renews temporary volumes.
+ */
+static bool recreates_all(const struct verb *v)
+{
+    return verb_has(v, VERB_RECREATE) || verb_has(v, VERB_RENEW);
+}
+
 /* For --force-recreate: restart the services that the apply has left running. */
 static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *running)
 {
@@ -68,7 +75,7 @@ static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *r
             json_array_size(json_object_get(app, "replaces")) > 0) {
             continue;
         }
-        if (verb_has(v, VERB_RECREATE) && json_object_get(running, id) != NULL &&
+        if (recreates_all(v) && json_object_get(running, id) != NULL &&
             json_object_get(named, verb_service_name(v, id)) != NULL) {
             mu_strings_add(&due, id);
         }
@@ -221,13 +228,18 @@ int verb_up(struct verb *v)
                   is_dry ? "--dry-run" : "--no-recreate");
         return CLI_USAGE;
     }
+    if (verb_has(v, VERB_RENEW) && verb_has(v, VERB_NO_RECREATE)) {
+        cli_error(v->s, "Give --renew-anon-volumes or --no-recreate, not both.");
+        return CLI_USAGE;
+    }
     if (attaches && v->s->wants_json) {
         cli_error(v->s, "--json needs -d or --wait.");
         return CLI_USAGE;
     }
     json_auto_t *running = NULL;
-    bool needs_apps = verb_has(v, VERB_RECREATE) || verb_has(v, VERB_NO_RECREATE);
+    bool needs_apps = recreates_all(v) || verb_has(v, VERB_NO_RECREATE);
     int status = needs_apps ? verb_running_apps(v, &running) : CLI_DONE;
+    v->wishes.renews_anonymous = verb_has(v, VERB_RENEW);
     v->wishes.untouched = verb_has(v, VERB_NO_RECREATE) ? running : NULL;
     v->wishes.edit = edit_for_up;
     v->wishes.arg = v;

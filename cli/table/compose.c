@@ -35,6 +35,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_ORPHANS,
                             VERB_RECREATE,
                             VERB_NO_RECREATE,
+                            VERB_RENEW,
                             VERB_SCALE,
                             CLI_DRY_RUN,
                             VERB_VERBOSE,

@@ -50,6 +50,7 @@ struct cmp_app {
 };
 
 struct cmp_store;
+struct cmp_wishes;
 
 struct cmp_apps {
     struct cmp_run *r;
@@ -67,7 +68,8 @@ struct cmp_apps {
     const struct cmp_cluster *cluster; /* that of `out` */
     const json_t *restarting;          /* see struct cmp_request */
     const json_t *repaired;            /* the same */
-    const char *one_off;               /* see struct cmp_wishes */
+    const struct cmp_wishes *wishes;
+    const char *one_off; /* see struct cmp_wishes */
     struct cli_stack *out;
     json_t *notes;            /* see struct cmp_result */
     json_t *scans, *packs;    /* see volumes.h */

@@ -169,7 +169,8 @@ static const struct cmp_app *find_dumper(const struct cmp_apps *all,
 /* NOLINTNEXTLINE(readability-function-cognitive-complexity): slightly over the limit */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
-    const json_t *keeper = cmp_store_keeper(all, store->name, store->users);
+    const json_t *keeper = cmp_store_keeper(
+        all, store->replaced != NULL ? store->replaced : store->name, store->users);
     const struct cmp_app *only = only_user(all, store);
     /* A one-off run must move nothing. */
     bool has_one_off = false;

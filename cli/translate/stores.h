@@ -18,7 +18,8 @@
 
 struct cmp_store {
     const char *name;
-    const char *shown; /* for messages: a volume's name, or a path */
+    const char *shown;    /* for messages: a volume's name, or a path */
+    const char *replaced; /* the volume that it renews (names/renewals.h), or NULL */
     const struct cmp_node *at;
     const struct cmp_node *declared; /* its entry of the top-level `volumes`, or NULL */
     const struct cmp_node *settings; /* members of `persistent`; may be NULL */

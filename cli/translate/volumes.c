@@ -14,9 +14,11 @@
 #include "cli/translate/engine/hooks.h"
 #include "cli/translate/engine/sharing.h"
 #include "cli/translate/holders.h"
+#include "cli/translate/names/renewals.h"
 #include "cli/translate/names/volume_keys.h"
 #include "cli/translate/paths.h"
 #include "cli/translate/postponed.h"
+#include "cli/translate/reading/project.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 #include "cli/volumes/owners.h"
@@ -64,14 +66,6 @@ static bool has_tmpfs_at(struct cmp_run *r, const struct cmp_app *a, const char 
 static bool is_unnamed(const struct cmp_node *entry)
 {
     return cmp_is(entry, "type", "volume") && cmp_text(entry, "source", "")[0] == '\0';
-}
-
-const char *
-cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *path)
-{
-    return cmp_store_name(r, PLUG_NAME_OF_ANONYMOUS,
-                          mu_arena_printf(&r->arena, "%s:%s", service,
-                                          path[0] == '/' ? cmp_absolute(r, path) : path));
 }
 
 static bool is_free_target(struct cmp_run *r, const struct cmp_app *a, const char *path)
@@ -122,7 +116,8 @@ static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
                         v) {
         path = cli_text(v, "containerPath");
         if (a->image_facts == NULL &&
-            cli_is(v, "hostPath", cmp_anonymous_volume_name(all->r, a->name, path))) {
+            plug_volume_number(cli_text(v, "hostPath"),
+                               cmp_anonymous_volume_name(all->r, a->name, path)) > 0) {
             add_image_volume(all->r, a, path);
         }
     }
@@ -346,24 +341,38 @@ static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
 
 /* ---- volumes ---- */
 
-/* After `down`, Docker Compose fills a new anonymous volume from the image. */
-static void warn_of_hidden_image(struct cmp_apps *all,
-                                 const struct cmp_app *a,
-                                 const struct cmp_node *entry)
+/* Only the agent knows whether the service has changed the volume. An image's own VOLUME
+ * usually has data, so it is worth a note only after `down`, where Docker Compose would
+ * fill a new one. */
+static void note_hidden_image(struct cmp_apps *all,
+                              const struct cmp_app *a,
+                              const struct cmp_node *entry)
 {
     const json_t *stored = cli_find(all->cluster->apps, "id", a->id);
     const json_t *docker =
         json_object_get(json_object_get(stored, "container"), "docker");
-    const char *target = cmp_text(entry, "target", "");
-    if (stored != NULL && cli_integer(stored, "instances") == 0 && cmp_replicas(a) > 0 &&
+    bool is_expected =
+        cmp_is(entry, "of_image", "true") && cli_integer(stored, "instances") > 0;
+    if (stored != NULL && !is_expected && !a->is_left_out && cmp_replicas(a) > 0 &&
         !cli_is(docker, "image", cli_text(a->docker, "image"))) {
-        cmp_warn(
-            all->r, entry,
-            "The anonymous volume %s of '%s' keeps its files, which hide those of the "
-            "new image. If it holds nothing to keep, write 'x-muster: {mounts: {%s: "
-            "temporary}}'.",
-            target, a->service->key, target);
+        cmp_note(all, json_sprintf(
+                          "The anonymous volume %s of '%s' gets the new image's files "
+                          "only if it is unchanged and not shared. 'muster compose up "
+                          "-V' replaces it with a new volume.",
+                          cmp_text(entry, "target", ""), a->service->key));
     }
+}
+
+/* As under Docker Compose, -V does not recreate the dependencies of the named services.
+ */
+static bool is_renewed(const struct cmp_apps *all, const char *app_name)
+{
+    bool is_named = all->wishes->service_count == 0;
+    for (size_t i = 0; i < all->wishes->service_count; i++) {
+        const struct cmp_app *a = cmp_app_find(all, all->wishes->services[i]);
+        is_named |= a != NULL && strcmp(a->name, app_name) == 0;
+    }
+    return all->wishes->renews_anonymous && is_named;
 }
 
 static struct cmp_store *
@@ -374,9 +383,12 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
         (a->is_job && !cmp_is(entry, "is_lent", "true"))) {
         return NULL;
     }
-    const char *name =
-        cmp_anonymous_volume_name(all->r, cmp_text(entry, "of", ""), target);
-    if (cmp_store_keeper(all, name, NULL) == NULL && cmp_is(entry, "of", a->name)) {
+    const char *of = cmp_text(entry, "of", "");
+    const char *first = cmp_anonymous_volume_name(all->r, of, target);
+    const char *name = cmp_renewals_current(all, first);
+    bool exists = cmp_store_keeper(all, name, NULL) != NULL;
+    bool renews = exists && is_renewed(all, of);
+    if (!exists && cmp_is(entry, "of", a->name)) {
         cmp_detail(
             all,
             json_sprintf("%s of '%s' becomes the persistent volume %s%s. %sIf it holds "
@@ -389,10 +401,12 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
                                                "and stops before its replacement starts. "
                                              : "",
                          target));
-    } else if (cmp_is(entry, "of", a->name)) {
-        warn_of_hidden_image(all, a, entry);
+    } else if (!renews && cmp_is(entry, "of", a->name)) {
+        note_hidden_image(all, a, entry);
     }
-    struct cmp_store *store = cmp_store_get(all, name, target, entry);
+    struct cmp_store *store =
+        cmp_store_get(all, renews ? cmp_renewals_next(all, first) : name, target, entry);
+    store->replaced = renews ? name : NULL;
     store->kind = MU_COMPOSE_ANONYMOUS;
     return store;
 }

@@ -10,8 +10,5 @@
 
 /* Call this before cmp_mounts_write(). The apps must have their `image_facts`. */
 void cmp_volumes_plan(struct cmp_apps *all);
-/* The name of the anonymous volume that the app `service` mounts at `path`. */
-const char *
-cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *path);
 
 #endif

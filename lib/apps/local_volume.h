@@ -13,6 +13,8 @@ enum { PLUG_Q_LOCAL_VOLUME = 46 };
 /* A task's label: the container paths at which an empty volume gets the image's files.
  * Each stands between two line ends. */
 #define PLUG_LABEL_FILLS "MUSTER_FILLS_VOLUMES"
+/* The same for those of them that follow the image while nobody changes them. */
+#define PLUG_LABEL_REFILLS "MUSTER_REFILLS_VOLUMES"
 /* Marks the task that checks a trial restore. Its name is like that of an instance. */
 #define PLUG_LABEL_TRIAL "MUSTER_TRIAL_RESTORE"
 

@@ -1,4 +1,4 @@
-containers_libc_sources = files('output_limit.c', 'output_times.c', 'private_dirs.c', 'stop_plan.c')
+containers_libc_sources = files('output_limit.c', 'output_times.c', 'private_dirs.c', 'refill.c', 'stop_plan.c')
 plug_libc_sources = kit_libc_sources + containers_libc_sources # muster-container compiles these files without the library
 common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c', 'oom.c', 'sandbox_file.c', 'sandboxes.c', 'users.c')
 common_sources += files('docker/description.c', 'docker/engine_only.c', 'docker/fields.c', 'docker/params.c', 'docker/params_mount.c', 'docker/params_special.c', 'docker/values.c')

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/compose.h>
 #include <muster/json_writer.h>
 
 #include "apps/app_borrows.h"
@@ -382,6 +383,23 @@ static void build_secret_versions(const struct mu_app *app, struct mu_task_info 
     mu_strings_release(&used);
 }
 
+/* The anonymous volumes of a Compose service. A shared one is left out, because its other
+ * users may run during the launch, and have other images. */
+static void add_refills_label(const struct mu_app *app, struct mu_pairs *out)
+{
+    MU_AUTO_BUF(paths, SIZE_MAX / 2);
+    for (size_t i = 0; app->compose != NULL && i < app->compose->mount_count; i++) {
+        const struct mu_compose_mount *m = &app->compose->mounts[i];
+        if (m->kind == MU_COMPOSE_ANONYMOUS && m->volume != NULL &&
+            m->writers.count == 0 && plug_disk_at(app, m->volume) != NULL) {
+            (void)mu_buf_printf(&paths, "\n%s", m->target);
+        }
+    }
+    if (paths.len > 0 && mu_buf_putc(&paths, '\n') == 0) {
+        mu_pairs_set(out, PLUG_LABEL_REFILLS, mu_buf_str(&paths));
+    }
+}
+
 /* The mounts whose host path is exactly the name of a persistent volume. */
 static void add_fills_label(const struct mu_app *app, struct mu_pairs *out)
 {
@@ -440,6 +458,7 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
     }
     if (app->fills_volumes) {
         add_fills_label(app, out);
+        add_refills_label(app, out);
     }
     if (place->has_number) {
         char number[MU_DECIMAL_TEXT];

@@ -15,6 +15,7 @@ scripts = [
     ['agent_operator_api', 300, 'root docker'],
     ['alerts', 300, 'root'],
     ['alerts_strict', 300, 'root'],
+    ['anonymous_volumes', 300, 'root docker'],
     ['app_executors', 300, 'root'],
     ['applying', 300, 'root'],
     ['backup', 600, 'root zookeeper'],

@@ -30,6 +30,7 @@ struct cmp_wishes {
     const char *const *services;
     size_t service_count; /* 0: all */
     bool skips_needs;
+    bool renews_anonymous;   /* of those services; see names/renewals.h */
     bool takes_released;     /* a job may get the older files of other services */
     const json_t *untouched; /* the keys are ids that stay as they are; may be NULL */
     const char *

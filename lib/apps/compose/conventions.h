@@ -34,6 +34,9 @@
 #define PLUG_NAME_OF_PIN "host"
 #define PLUG_NAME_OF_DIRECTORY "dir"
 #define PLUG_NAME_OF_FILE "file"
+/* The first name of an anonymous volume, and its number after `up -V`. The result has the
+ * form of such a name too. */
+#define PLUG_NAME_OF_RENEWED "%s-%08u"
 
 enum { PLUG_PIN_MB = 2 };
 
@@ -51,6 +54,24 @@ static inline bool plug_has_made_name(const char *volume, const char *word)
     }
     const char *checksum = strrchr(volume, '-') + 1;
     return strlen(checksum) == 8 && strspn(checksum, "0123456789abcdef") == 8;
+}
+
+/* Counts the renewals of an anonymous volume: 1 if `volume` is its name `first`, 2 after
+ * one `up -V`, and 0 for another volume. */
+static inline unsigned plug_volume_number(const char *volume, const char *first)
+{
+    if (strncmp(volume, first, strlen(first)) != 0) {
+        return 0;
+    }
+    const char *rest = volume + strlen(first);
+    if (rest[0] != '-' || strlen(rest + 1) != 8 || strspn(rest + 1, "0123456789") != 8) {
+        return rest[0] == '\0';
+    }
+    unsigned number = 0;
+    while (*++rest != '\0') {
+        number = number * 10 + (unsigned)(*rest - '0');
+    }
+    return number;
 }
 
 /* The enum mu_compose_mount_kind of a persistent volume, as far as its name tells. */

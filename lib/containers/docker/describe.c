@@ -314,6 +314,11 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     m->options = plug_strdup(volume->read_only ? "ro" : "rw");
     m->volume_index = dkr_number_of(volume - b->container->volumes.v);
     m->is_seeded = is_seeded(b, m);
+    if (m->is_seeded && is_listed_in(b, PLUG_LABEL_REFILLS, m)) {
+        /* The name has the digest. An image without one has its ID in the label. */
+        const char *id = mu_pairs_get(&b->task->labels, PLUG_LABEL_IMAGE_ID);
+        m->refill_image = plug_format("%s %s", b->container->image, id != NULL ? id : "");
+    }
     /* The long form follows links. So a label cannot choose it for a source that a task
      * can change: a part, or a path in the sandbox of the task or of its executor. */
     m->is_long_form = *outside == '/' && plug_part_of(outside) == NULL &&

@@ -8,6 +8,7 @@ static void release_lists(struct dkr_description *d)
         free(d->mounts[i].source);
         free(d->mounts[i].target);
         free(d->mounts[i].options);
+        free(d->mounts[i].refill_image);
     }
     free(d->mounts);
     for (size_t i = 0; i < d->ulimit_count; i++) {

@@ -34,6 +34,8 @@ struct dkr_mount {
     bool is_read_only;
     /* An empty source gets the image's files at the target. */
     bool is_seeded;
+    /* Names the image for containers/refill.h. NULL: the source is never refilled. */
+    char *refill_image;
     /* It comes from the parameter `mount`, which creates no missing source. */
     bool is_long_form;
     char *options; /* of the short form, with commas between them */

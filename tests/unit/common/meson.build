@@ -1,7 +1,7 @@
 # Tests of the code that plugins share. relay_kit provides streams that exist only in memory.
 if dep_cmocka.found()
     relay_kit = static_library('relay_kit', 'relay_kit.c', include_directories: inc_plugins, dependencies: test_dep)
-    foreach name : ['relay', 'to_leader', 'prometheus', 'directory_names', 'pieces', 'viewer', 'verdict', 'http_wire', 'users', 'traffic_labels', 'records', 'programs', 'older_masters', 'oom', 'routes_and_calls']
+    foreach name : ['relay', 'to_leader', 'prometheus', 'directory_names', 'pieces', 'viewer', 'verdict', 'http_wire', 'users', 'traffic_labels', 'records', 'programs', 'older_masters', 'oom', 'refill', 'routes_and_calls']
         test('plug_' + name, executable('test_plug_' + name, 'test_' + name + '.c', include_directories: inc_plugins,
                 link_with: relay_kit, dependencies: [test_dep, dep_common, dep_http_wire]),
             suite: 'unit', timeout: 60)

@@ -73,7 +73,7 @@ static int remove_dirs(void **state)
 static void an_empty_volume_gets_the_files_but_no_devices(void **state)
 {
     const struct seed_dirs *d = *state;
-    assert_int_equal(nat_seed(d->image, d->volume, false), 0);
+    assert_int_equal(nat_seed(d->image, d->volume, false), 1);
     struct stat file = stat_of(d->volume, "below/file"), top = stat_of(d->volume, ".");
     assert_true(file.st_size == 5 && file.st_uid == 70 && file.st_gid == 71);
     assert_int_equal(file.st_mode, S_IFREG | 0640);
@@ -109,7 +109,7 @@ static void a_copy_that_was_cut_off_begins_again(void **state)
     const struct seed_dirs *d = *state;
     assert_int_equal(mkdirat(d->volume, ".muster-seeding", 0700), 0);
     write_text(d->volume, ".muster-seeding/second", "wh");
-    assert_int_equal(nat_seed(d->image, d->volume, false), 0);
+    assert_int_equal(nat_seed(d->image, d->volume, false), 1);
     assert_int_equal(stat_of(d->volume, "second").st_size, 5);
     assert_int_equal(stat_of(d->volume, ".muster-seeding").st_mode, 0);
 }

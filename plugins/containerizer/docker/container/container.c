@@ -58,6 +58,8 @@ void dkr_container_free(struct dkr_container *c)
     free(c->bounded_body);
     free(c->network);
     mu_strings_release(&c->empty_volumes);
+    mu_pairs_release(&c->refilled);
+    mu_pairs_release(&c->unrecorded);
     free(c->nameless_body);
     free(c->nameless_bounded_body);
     free(c);

@@ -59,6 +59,11 @@ struct dkr_container {
     struct dkr_pinning *pinning;         /* NULL: none is under way */
     struct mu_strings empty_volumes;     /* see filled.h */
     struct dkr_sync *sync;               /* of those volumes; NULL: none */
+    /* A volume's directory -> `refill_image` of its mount. The second list has those that
+     * were empty at the last create call. */
+    struct mu_pairs refilled, unrecorded;
+    struct dkr_refill *refill; /* a worker has these volumes; NULL: none */
+    void (*after_clearing)(struct dkr_container *c);
     /* See required.h. */
     struct {
         size_t found;

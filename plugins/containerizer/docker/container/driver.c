@@ -317,6 +317,11 @@ static void await_folders(struct dkr_container *c)
     dkr_folders_await(c, pin_parts);
 }
 
+static void check_required(struct dkr_container *c)
+{
+    dkr_required_check(c, await_folders);
+}
+
 static void on_hooks_done(struct dkr_container *c, const char *failure)
 {
     run(c, &(struct dkr_event){.type = DKR_EV_ANSWER,
@@ -346,8 +351,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         have_image(c, fx->force);
         break;
     case DKR_FX_CREATE:
-        dkr_filled_expect(c);
-        dkr_required_check(c, await_folders);
+        dkr_filled_expect(c, check_required);
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:
@@ -581,6 +585,7 @@ int dkr_container_launch(struct dkr_instance *in,
     c->image = plug_strdup(built.description.image);
     c->host_name = host_name;
     c->create_body = body;
+    dkr_filled_init(c, &built.description);
     const char *user = built.description.user;
     if (user != NULL && user[0] != '\0') {
         c->user_parameter = plug_strdup(user);

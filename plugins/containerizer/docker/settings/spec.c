@@ -10,6 +10,7 @@
 #include "containers/docker/params_special.h"
 #include "containers/docker/text.h"
 #include "containers/partners.h"
+#include "containers/refill.h"
 #include "containers/volume_parts.h"
 #include "hooks.h"
 #include "kit/alloc.h"
@@ -211,6 +212,14 @@ static void put_seeded(struct dkr_fields *f, const struct dkr_mount *m)
     dkr_fields_string(f, options, "device", m->source);
 }
 
+/* container/filled.h may empty the volume before the create call. The order matters,
+ * because a cancelled launch may be doing that right now. */
+static bool may_be_empty(const struct dkr_mount *m)
+{
+    return (m->refill_image != NULL && plug_refill_is_due(m->source, m->refill_image)) ||
+           plug_is_empty_directory(m->source);
+}
+
 static void put_mount(struct dkr_fields *f,
                       const struct dkr_mount *m,
                       const char *pins,
@@ -228,7 +237,7 @@ static void put_mount(struct dkr_fields *f,
         pinned.source = plug_format("%s/%lld", pins, (long long)m->volume_index.value);
         put_bind(f, &pinned, true, api_version);
         free(pinned.source);
-    } else if (m->is_seeded && plug_is_empty_directory(m->source)) {
+    } else if (m->is_seeded && may_be_empty(m)) {
         put_seeded(f, m);
     } else {
         put_bind(f, m, false, api_version);

@@ -76,7 +76,8 @@ plan_default(struct mount_plan *p, unsigned flags, const char *target, const cha
 static void plan_mount_of_task(struct mount_plan *p, const struct dkr_mount *m)
 {
     unsigned flags = (m->is_read_only ? NAT_MOUNT_READ_ONLY : 0u) |
-                     (m->is_seeded ? NAT_MOUNT_SEEDED : 0u);
+                     (m->is_seeded ? NAT_MOUNT_SEEDED : 0u) |
+                     (m->refill_image != NULL ? NAT_MOUNT_REFILLED : 0u);
     MU_AUTO_BUF(options, SIZE_MAX);
     switch (m->kind) {
     case DKR_MOUNT_BIND:
@@ -185,10 +186,15 @@ put_mounts(const struct nat_container *c, const char *host_name, struct nat_out 
     const struct dkr_description *d = &c->docker->description;
     struct mount_plan p = {0};
     plan_mount(&p, NAT_MOUNT_BIND, d->sandbox_directory, c->sandbox);
+    const char *refill_image = NULL;
     for (size_t i = 0; i < d->mount_count; i++) {
         if (!nat_docker_mount_yields(&d->mounts[i])) {
             plan_mount_of_task(&p, &d->mounts[i]);
         }
+        refill_image = refill_image != NULL ? refill_image : d->mounts[i].refill_image;
+    }
+    if (refill_image != NULL) {
+        nat_out_text(out, NAT_KEY_REFILL_IMAGE, refill_image);
     }
     for (size_t i = 0; i < d->mount_count; i++) {
         if (nat_docker_mount_yields(&d->mounts[i])) {

@@ -11,6 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "containers/refill.h"
 #include "inside.h"
 #include "kit/files.h"
 #include "mount_calls.h"
@@ -125,14 +126,19 @@ static int make_own_source(const struct nat_spec *spec,
 static int
 seed(const struct nat_spec *spec, const struct nat_entry *m, size_t place, int root)
 {
-    int from = nat_inside_open(root, m->first);
+    const char *image = (m->flags & NAT_MOUNT_REFILLED) != 0 ? spec->refill_image : NULL;
+    int rc = image != NULL ? plug_refill_clear(m->second, image, NULL) : 0;
+    int from = rc < 0 ? -1 : nat_inside_open(root, m->first);
     if (from < 0) {
-        return 0; /* the image has nothing there */
+        return rc; /* or the image has nothing there */
     }
     int to = open_source(spec, m, place);
-    int rc = to < 0 ? -errno : nat_seed(from, to, kind_of(m) == NAT_MOUNT_BIND);
+    rc = to < 0 ? -errno : nat_seed(from, to, kind_of(m) == NAT_MOUNT_BIND);
     plug_close(to);
     close(from);
+    if (rc > 0 && image != NULL) {
+        plug_refill_record(m->second, image, NULL);
+    }
     return rc;
 }
 

@@ -288,7 +288,7 @@ static int seed_if_empty(int from, int volume, bool must_sync)
         close(s->linked[i].fd);
     }
     free(s);
-    return rc;
+    return rc < 0 ? rc : 1;
 }
 
 int nat_seed(int image_dir, int volume, bool must_sync)

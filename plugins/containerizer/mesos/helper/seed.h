@@ -12,8 +12,8 @@
 #include <stdbool.h>
 
 /* The descriptors may have O_PATH. Nothing happens unless both are directories and the
- * volume is empty. With must_sync, the files are on the disk afterwards. Returns 0 or a
- * negative errno. */
+ * volume is empty. With must_sync, the files are on the disk afterwards. Returns 1 if
+ * this call has made the whole copy, and otherwise 0 or a negative errno. */
 int nat_seed(int image_dir, int volume, bool must_sync);
 
 #endif

@@ -133,6 +133,8 @@ static char **text_member(struct nat_spec *s, uint8_t key)
         return &s->apparmor;
     case NAT_KEY_NOTICE:
         return &s->notice;
+    case NAT_KEY_REFILL_IMAGE:
+        return &s->refill_image;
     default:
         return NULL;
     }

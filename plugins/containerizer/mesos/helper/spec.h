@@ -78,6 +78,7 @@ struct nat_spec {
     void *second_filter;
     size_t second_filter_len;
     char *host_name, *domain_name, *apparmor, *notice; /* each may be NULL */
+    char *refill_image;                                /* may be NULL */
     struct nat_frame frame;                            /* for nat_spec_next() */
     int64_t pid;
     uint64_t start;

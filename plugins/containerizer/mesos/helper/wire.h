@@ -129,6 +129,7 @@ enum nat_key {
     NAT_KEY_APPARMOR,      /* the name of a loaded profile */
     NAT_KEY_SECOND_FILTER, /* like NAT_KEY_FILTER; both apply */
     NAT_KEY_NOTICE,        /* lines for the beginning of the file stderr */
+    NAT_KEY_REFILL_IMAGE,  /* for the mounts with NAT_MOUNT_REFILLED */
 };
 
 enum nat_mount_flags {
@@ -143,6 +144,7 @@ enum nat_mount_flags {
     /* The source is a part that the container sees at the target through another mount.
      * It is only created and seeded. */
     NAT_MOUNT_VISIBLE = 1u << 5,
+    NAT_MOUNT_REFILLED = 1u << 6, /* see containers/refill.h */
 };
 
 /* In the state directory of a container with NAT_DOCKER: a NAT_RECORD of the container's
