@@ -11,6 +11,7 @@ cli_sources = files(
     'apply/diff.c',
     'apply/diff_text.c',
     'apply/faults.c',
+    'apply/foreign_paths.c',
     'apply/gateways.c',
     'apply/web_ports.c',
     'apply/holders.c',

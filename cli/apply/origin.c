@@ -41,7 +41,7 @@ static char *real_directory_of(const char *path)
     return real != NULL ? real : mu_steal(&directory);
 }
 
-static char *find_origin_repository(const char *root)
+char *cli_origins_repository(const char *root)
 {
     mu_auto_free char *url =
         cli_checkout_ask(root, CLI_GIT("remote", "get-url", "origin"));
@@ -74,7 +74,7 @@ static void open_origin_checkout(const struct cli_session *s,
         .tracked = json_object(),
         .deleted = json_object()};
     if (out->root != NULL) {
-        out->repository = find_origin_repository(out->root);
+        out->repository = cli_origins_repository(out->root);
     } else {
         out->root = mu_steal(&directory);
     }

@@ -9,7 +9,11 @@
 
 struct cli_applying;
 
-/* The functions need the plan of planning.h. */
+/* The repository of the checkout at `root`, as origins name it, or NULL. The caller frees
+ * it. */
+char *cli_origins_repository(const char *root);
+
+/* The other functions need the plan of planning.h. */
 
 /* Return a new `origins` for POST /muster/releases. */
 json_t *cli_origins_describe(const struct cli_applying *a);

@@ -6,6 +6,7 @@
 #include "cli/apply/counted_ports.h"
 #include "cli/apply/cron_changes.h"
 #include "cli/apply/diff_text.h"
+#include "cli/apply/foreign_paths.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
 #include "cli/apply/origin.h"
@@ -119,6 +120,7 @@ int cli_review_plan(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
+    cli_foreign_paths_warn(a);
     return cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
 }
 

@@ -132,6 +132,21 @@ def a_bind_mount_that_has_left_the_file_stays():
         r.up()
 
 
+def two_files_that_mount_one_directory_get_a_warning():
+    with Cluster() as c:
+        r = Shop(c)
+        for has_git in False, True:
+            def warns(place, name, *mounts):
+                r.write(f"{place}/compose.yaml", json.dumps({"services": {"web": service(*mounts, scale=0)}}))
+                return "never share" in r.run(f"compose -f {place}/compose.yaml -p {name} up -d --network=private", 0)
+            a, b, d = (f"{name}{int(has_git)}" for name in "abd")
+            if has_git:
+                r.git("init")
+            has([warns(a, a, "../shared:/s", "./data:/d"), warns(a, f"{a}-staging", "../shared:/s", "./data:/d"), warns(d, d, "./data:/d", "./shared:/s"),
+                 warns(b, b, "../shared:/s"), warns(d, d, f"../{a}/data:/a:ro", "./data:/d", "./shared:/s")],
+                [False, False, False, True, True], f"only the same path of another file counts, git: {has_git}")
+
+
 def the_bridge_form_keeps_the_volumes_of_other_files():
     with Cluster() as c:
         r = Shop(c)
@@ -562,4 +577,5 @@ if __name__ == "__main__":
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,
         a_deployer_cannot_remove_the_data_of_an_admins_service, a_removed_service_does_not_start_empty, a_cancelled_removal_deletes_nothing,
-        a_removal_waits_for_an_absent_host, a_plain_app_that_stays_keeps_what_it_borrows, partial_checkouts_and_rollbacks_keep_files))
+        a_removal_waits_for_an_absent_host, a_plain_app_that_stays_keeps_what_it_borrows, partial_checkouts_and_rollbacks_keep_files),
+        two_files_that_mount_one_directory_get_a_warning)

@@ -292,6 +292,12 @@ void cmp_provenance_collect(const struct cmp_apps *all, struct cmp_provenance *o
         {
             mu_strings_add(&service.missing_paths, path->key);
         }
+        CMP_EACH(entry, cmp_get(a->service, "volumes"))
+        {
+            if (cmp_get(entry, "path_key") != NULL) {
+                add_source_name(&out->relative_paths, cmp_text(entry, "path_key", ""));
+            }
+        }
         MU_VEC_PUSH(&out->services, service);
     }
 }
@@ -319,6 +325,7 @@ void cmp_provenance_release(struct cmp_provenance *p)
     MU_VEC_RELEASE(&p->services);
     mu_strings_release(&p->read_files);
     mu_strings_release(&p->imported);
+    mu_strings_release(&p->relative_paths);
     free(p->folder);
     free(p->override_file);
 }

@@ -63,9 +63,10 @@ struct cmp_service_sources {
 
 struct cmp_provenance { /* zeroed: no Compose project */
     char *folder;
-    char *override_file;          /* see struct cmp_project */
-    struct mu_strings read_files; /* also by `include`, `extends` and `env_file` */
-    struct mu_strings imported;   /* PATH:NAME of each imported variable */
+    char *override_file;              /* see struct cmp_project */
+    struct mu_strings read_files;     /* also by `include`, `extends` and `env_file` */
+    struct mu_strings imported;       /* PATH:NAME of each imported variable */
+    struct mu_strings relative_paths; /* that the selected services mount, as keys */
     MU_VEC(struct cmp_service_sources) services; /* the selected ones */
 };
 
