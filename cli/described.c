@@ -65,3 +65,8 @@ uint32_t cli_volume_row_kind(const json_t *row)
                ? cli_mount_kind(row)
                : cli_volume_kind(NULL, cli_text(row, "path"));
 }
+
+bool cli_volume_has_one_file(const char *volume)
+{
+    return plug_has_made_name(volume, PLUG_NAME_OF_FILE);
+}

@@ -25,5 +25,7 @@ bool cli_has_private_form(const json_t *definition);
 uint32_t cli_mount_kind(const json_t *mount);
 uint32_t cli_volume_kind(const json_t *definition, const char *volume);
 uint32_t cli_volume_row_kind(const json_t *row);
+/* Is it the volume of a file that is mounted by itself? */
+bool cli_volume_has_one_file(const char *volume);
 
 #endif

@@ -214,6 +214,7 @@ static int find_selected(struct cli_session *s, const json_t *rows, json_t *out)
 {
     CLI_AUTO_SELECTION selection = {0};
     int status = cli_selection_read(s, s->args.words.v[0], rows, &selection);
+    status = status != CLI_DONE ? status : cli_selection_check_whole(s, &selection);
     if (status != CLI_DONE) {
         return status;
     }

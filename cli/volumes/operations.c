@@ -294,16 +294,46 @@ static int run_orders(struct cli_session *s, const json_t *apps, const json_t *o
     return status;
 }
 
-static int restore_elsewhere(struct cli_session *s)
+/* Nothing begins unless all orders pass. */
+static int check_orders(struct cli_session *s, const json_t *orders)
 {
-    json_t *begun = json_array();
-    json_auto_t *answer = json_pack("{s:o}", "operations", begun), *orders = json_array();
-    int status = cli_origins_restore(s, begun, orders);
-    if (status == CLI_DONE && json_array_size(orders) > 0) {
-        return run_orders(s, NULL, orders);
+    int status = CLI_DONE;
+    for (size_t i = 0; status == CLI_DONE && i < json_array_size(orders); i++) {
+        status = cli_orders_check_retention(s, json_array_get(orders, i));
     }
-    int end = json_array_size(begun) > 0 ? finish_operations(s, answer) : CLI_DONE;
-    return status != CLI_DONE ? status : end;
+    return status;
+}
+
+static json_t *sort_lenders_first(const json_t *apps, const json_t *orders)
+{
+    size_t i;
+    json_t *order, *sorted = json_array();
+    json_array_foreach (orders, i, order) {
+        cli_orders_insert(apps, sorted, order);
+    }
+    return sorted;
+}
+
+static int restore_elsewhere(struct cli_session *s, const json_t *rows)
+{
+    CLI_AUTO_SELECTION selection = {0};
+    json_auto_t *backups = NULL, *planned = json_array();
+    mu_auto_free char *from = cli_app_id(s->args.words.v[0]);
+    if (strchr(from, ':') != NULL || strchr(s->args.words.v[1], ':') != NULL) {
+        cli_error(
+            s, "Name two projects or two apps. A restore covers all volumes of an app.");
+        return CLI_USAGE;
+    }
+    int status = cli_backups_ask(s, "GET", "", NULL, &backups);
+    status = status != CLI_DONE
+                 ? status
+                 : cli_selection_read(s, s->args.words.v[1], rows, &selection);
+    const struct cli_sources sources = {s, &selection, backups, from};
+    status = status != CLI_DONE ? status : cli_origins_plan(&sources, planned);
+    json_auto_t *orders = sort_lenders_first(selection.apps, planned);
+    status = status != CLI_DONE ? status : cli_sources_check(&sources, orders);
+    status = status != CLI_DONE ? status : check_orders(s, orders);
+    return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
 }
 
 /* Replace each order with those for the backups that have its volumes. */
@@ -319,26 +349,27 @@ static int follow_sources(struct cli_session *s,
     (void)json_array_clear(orders);
     json_array_foreach (planned, i, order) {
         json_auto_t *parts = json_array();
-        if (cli_sources_split(&sources, order, parts)) {
+        if (cli_is(order, "backup", "latest") &&
+            cli_sources_split(&sources, order, parts)) {
             (void)json_array_extend(orders, parts);
         } else {
-            (void)json_array_append(orders, order);
+            cli_sources_adapt(&sources, order, orders);
         }
     }
-    return status;
+    return status != CLI_DONE ? status : cli_sources_check(&sources, orders);
 }
 
 int cli_volume_operate(struct cli_session *s)
 {
     const char *word = s->args.words.v[0],
                *instance = cli_value(&s->args, CLI_INSTEAD_OF);
-    if (s->args.words.count > 1) {
-        return restore_elsewhere(s);
-    }
     json_auto_t *list = NULL;
     int status = cli_view_own(s, "/muster/volumes", &list);
     if (status != CLI_DONE) {
         return status;
+    }
+    if (s->args.words.count > 1) {
+        return restore_elsewhere(s, json_object_get(list, "volumes"));
     }
     size_t i;
     const json_t *row;
@@ -385,13 +416,10 @@ int cli_volume_operate(struct cli_session *s)
     if (json_array_size(orders) == 0) {
         (void)json_array_append(orders, order);
     }
-    if (status == CLI_DONE && instance == NULL && cli_is(order, "kind", "restore") &&
-        cli_is(order, "backup", "latest")) {
+    if (status == CLI_DONE && instance == NULL && cli_is(order, "kind", "restore")) {
         status = follow_sources(s, &selection, orders);
     }
-    for (i = 0; status == CLI_DONE && i < json_array_size(orders); i++) {
-        status = cli_orders_check_retention(s, json_array_get(orders, i));
-    }
+    status = status != CLI_DONE ? status : check_orders(s, orders);
     return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
 }
 

@@ -19,20 +19,25 @@ struct order_plan {
     bool is_forced;
 };
 
-/* A borrower can start only beside its lenders, so these go first. */
-static void add_order(const struct order_plan *p, const char *owner)
+void cli_orders_insert(const json_t *apps, json_t *orders, json_t *order)
 {
     size_t at = 0;
-    for (; at < json_array_size(p->orders); at++) {
-        const char *id = cli_text(json_array_get(p->orders, at), "app");
-        const json_t *app = cli_find(p->selection->apps, "id", id);
-        if (cli_find(json_object_get(app, "borrows"), "app", owner) != NULL) {
+    for (; at < json_array_size(orders); at++) {
+        const json_t *app =
+            cli_find(apps, "id", cli_text(json_array_get(orders, at), "app"));
+        if (cli_find(json_object_get(app, "borrows"), "app", cli_text(order, "app")) !=
+            NULL) {
             break;
         }
     }
-    json_t *order = json_copy(p->model);
+    (void)json_array_insert(orders, at, order);
+}
+
+static void add_order(const struct order_plan *p, const char *owner)
+{
+    json_auto_t *order = json_copy(p->model);
     (void)json_object_set_new(order, "app", json_string(owner));
-    (void)json_array_insert_new(p->orders, at, order);
+    cli_orders_insert(p->selection->apps, p->orders, order);
 }
 
 static bool is_own_app_selected(const struct cli_selection *selection)
@@ -346,6 +351,10 @@ int cli_orders_plan(struct cli_session *s,
         cli_error(s, "%s has no volume '%s'. See 'muster volume list %s'.", selection->id,
                   selection->name, selection->id);
         return CLI_NOT_FOUND;
+    }
+    if (cli_is(model, "kind", "restore") &&
+        cli_selection_check_whole(s, selection) != CLI_DONE) {
+        return CLI_USAGE;
     }
     if (json_object_size(selection->owners) == 0) {
         return CLI_DONE; /* a pod, or the leader says what is wrong */

@@ -14,6 +14,8 @@ int cli_orders_plan(struct cli_session *s,
                     const struct cli_selection *selection,
                     json_t *model,
                     json_t *out);
+/* Add the order before those of its app's borrowers, which can start only beside it. */
+void cli_orders_insert(const json_t *apps, json_t *orders, json_t *order);
 /* An order's `force` also lets the leader replace data that the host would not keep.
  * Refuse that without --allow-data-loss. Returns the exit status. */
 int cli_orders_check_retention(struct cli_session *s, const json_t *order);

@@ -3,15 +3,9 @@
 
 #include <string.h>
 
-#include "base/alloc.h"
-#include "cli/connection/addresses.h"
-#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "cli/volumes/backups.h"
-#include "cli/volumes/orders.h"
-#include "cli/volumes/sources.h"
 
 /* Map each app below `from` that has a backup to the app with its name below `to`. */
 static void
@@ -30,20 +24,18 @@ add_counterparts(const json_t *rows, const char *from, const char *to, json_t *p
 
 /* A project must not get only some of its data. A deleted service may lack its
  * counterpart, because it may have left the file long ago. */
-static int check_counterparts(struct cli_session *s,
-                              const json_t *instances,
-                              json_t *pairs,
-                              bool has_orders)
+static int
+check_counterparts(const struct cli_sources *sources, json_t *pairs, bool has_orders)
 {
-    json_auto_t *list = NULL;
-    int status = cli_get(s, "/v2/apps", &list);
+    struct cli_session *s = sources->s;
+    const json_t *instances = json_object_get(sources->backups, "instances");
+    int status = CLI_DONE;
     const char *from;
     const json_t *to;
     void *next;
     json_object_foreach_safe (pairs, next, from, to) {
         const char *id = json_string_value(to);
-        if (status != CLI_DONE ||
-            cli_find(json_object_get(list, "apps"), "id", id) != NULL) {
+        if (status != CLI_DONE || cli_find(sources->selection->apps, "id", id) != NULL) {
             continue;
         }
         cli_hint(s, "%s has a backup, but there is no app %s.", from, id);
@@ -69,37 +61,20 @@ static json_t *make_order(const struct cli_session *s, const char *from, const c
                      "emptyRest", cli_has(args, CLI_EMPTY_REST));
 }
 
-static int
-begin_restore(struct cli_session *s, const char *from, const char *to, json_t *out)
-{
-    json_auto_t *answer = NULL, *order = make_order(s, from, to);
-    if (order == NULL) {
-        cli_error(s, "The arguments are not valid UTF-8.");
-        return CLI_USAGE;
-    }
-    int status = cli_orders_check_retention(s, order);
-    if (status == CLI_DONE) {
-        status = cli_backups_ask(s, "POST", "/operations", order, &answer);
-    }
-    (void)json_array_extend(out, json_object_get(answer, "operations")); /* or none */
-    return status;
-}
-
 /* If the projects have given a volume to different apps, fill `orders`, and remove the
  * pairs that these replace. */
-static int
-match_by_volume(struct cli_sources sources, const char *to, json_t *pairs, json_t *orders)
+static void match_by_volume(const struct cli_sources *sources,
+                            const char *to,
+                            json_t *pairs,
+                            json_t *orders)
 {
-    CLI_AUTO_SELECTION selection = {0};
-    int status = cli_selection_read(sources.s, to, NULL, &selection);
-    sources.selection = &selection;
     bool has_other = false;
     const char *app;
     const json_t *value;
-    json_object_foreach (selection.owners, app, value) {
-        json_auto_t *order = make_order(sources.s, NULL, app);
+    json_object_foreach (sources->selection->owners, app, value) {
+        json_auto_t *order = make_order(sources->s, NULL, app);
         if (order != NULL && strrchr(app, '/') == app + strlen(to)) {
-            has_other |= cli_sources_split(&sources, order, orders);
+            has_other |= cli_sources_split(sources, order, orders);
         }
     }
     if (!has_other) {
@@ -108,30 +83,27 @@ match_by_volume(struct cli_sources sources, const char *to, json_t *pairs, json_
     void *next;
     json_object_foreach_safe (pairs, next, app, value) {
         const char *namesake = json_string_value(value);
-        const json_t *present = cli_find(selection.apps, "id", namesake);
+        const json_t *present = cli_find(sources->selection->apps, "id", namesake);
         bool is_covered = cli_find(orders, "of", app) != NULL &&
                           (present != NULL ? !cli_sources_is_dumped(present)
-                                           : cli_sources_can_place(&sources, app));
+                                           : cli_sources_can_place(sources, orders, app));
         if (is_covered || cli_find(orders, "app", namesake) != NULL) {
             (void)json_object_del(pairs, app);
         }
     }
-    return status;
 }
 
-int cli_origins_restore(struct cli_session *s, json_t *out_operations, json_t *out_orders)
+/* Returns the exit status. */
+static int
+pair_apps(const struct cli_sources *sources, const char *to, json_t *pairs, json_t *out)
 {
-    mu_auto_free char *from = cli_app_id(s->args.words.v[0]);
-    mu_auto_free char *to = cli_app_id(s->args.words.v[1]);
-    json_auto_t *all = NULL, *pairs = json_object();
-    int status = cli_backups_ask(s, "GET", "", NULL, &all);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    add_counterparts(json_object_get(all, "instances"), from, to, pairs);
-    add_counterparts(json_object_get(all, "former"), from, to, pairs);
+    struct cli_session *s = sources->s;
+    const char *from = sources->project;
+    add_counterparts(json_object_get(sources->backups, "instances"), from, to, pairs);
+    add_counterparts(json_object_get(sources->backups, "former"), from, to, pairs);
     if (json_object_size(pairs) == 0) {
-        return begin_restore(s, from, to, out_operations);
+        (void)json_object_set_new(pairs, from, json_string(to));
+        return CLI_DONE;
     }
     bool takes_latest = !cli_has(&s->args, CLI_INSTEAD_OF) &&
                         strcmp(cli_value(&s->args, CLI_FROM_BACKUP), "latest") == 0;
@@ -142,26 +114,26 @@ int cli_origins_restore(struct cli_session *s, json_t *out_operations, json_t *o
                   from);
         return CLI_USAGE;
     }
-    const struct cli_sources sources = {.s = s, .backups = all, .project = from};
-    status = takes_latest ? match_by_volume(sources, to, pairs, out_orders) : CLI_DONE;
-    bool has_orders = json_array_size(out_orders) > 0;
-    status = status != CLI_DONE ? status
-                                : check_counterparts(s, json_object_get(all, "instances"),
-                                                     pairs, has_orders);
-    const char *origin;
+    if (takes_latest) {
+        match_by_volume(sources, to, pairs, out);
+    }
+    return check_counterparts(sources, pairs, json_array_size(out) > 0);
+}
+
+int cli_origins_plan(const struct cli_sources *sources, json_t *out)
+{
+    struct cli_session *s = sources->s;
+    const char *origin, *to = sources->selection->id;
+    json_auto_t *pairs = json_object(), *sample = make_order(s, sources->project, to);
+    if (sample == NULL) {
+        cli_error(s, "The arguments are not valid UTF-8.");
+        return CLI_USAGE;
+    }
+    int status = pair_apps(sources, to, pairs, out);
     const json_t *app;
     json_object_foreach (pairs, origin, app) {
-        if (has_orders) {
-            (void)json_array_append_new(out_orders,
-                                        make_order(s, origin, json_string_value(app)));
-            continue;
-        }
-        status = status != CLI_DONE
-                     ? status
-                     : begin_restore(s, origin, json_string_value(app), out_operations);
-        if (status != CLI_DONE && json_array_size(out_operations) > 0) {
-            cli_hint(s, "%s keeps its present data.", json_string_value(app));
-        }
+        json_auto_t *order = make_order(s, origin, json_string_value(app));
+        cli_sources_adapt(sources, order, out);
     }
     return status;
 }

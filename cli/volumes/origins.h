@@ -3,15 +3,10 @@
 #ifndef MU_CLI_VOLUMES_ORIGINS_H
 #define MU_CLI_VOLUMES_ORIGINS_H
 
-#include <jansson.h>
+#include "cli/volumes/sources.h"
 
-struct cli_session;
-
-/* Begin the restores, and append their operations, also after a failure. Returns an exit
- * status. If the restores must run one after the other, it appends their orders instead.
- */
-int cli_origins_restore(struct cli_session *s,
-                        json_t *out_operations,
-                        json_t *out_orders);
+/* FROM is the `project` of `sources`, and TO is its selection. Append the orders to
+ * `out`. Prints refusals, and returns the exit status. */
+int cli_origins_plan(const struct cli_sources *sources, json_t *out);
 
 #endif

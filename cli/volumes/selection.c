@@ -10,6 +10,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/translate/stores.h"
 #include "cli/volumes/backups.h"
 
 static const json_t *volume_entries(const json_t *app)
@@ -29,7 +30,34 @@ const char *cli_selection_name_in_file(const struct cli_selection *selection,
             return cli_text(row, "name");
         }
     }
-    return volume;
+    /* An app that has never run has no rows. */
+    const json_t *app = cli_find(selection->apps, "id", owner);
+    const json_t *mount =
+        cli_find(json_object_get(cli_description(app), "mounts"), "volume", volume);
+    const char *source = cli_text(mount, "source");
+    return source[0] != '\0' && cli_mount_kind(mount) != MU_COMPOSE_PIN ? source : volume;
+}
+
+/* ".." does not contain "../..". */
+static bool lies_in_name(const char *path, const char *name)
+{
+    if (!cli_is_below(path, name)) {
+        return false;
+    }
+    mu_auto_free char *rest = mu_xasprintf("%s/", path + strlen(name));
+    return strstr(rest, "/../") == NULL;
+}
+
+char *cli_path_in_volume(const char *volume, const char *name, const char *path)
+{
+    if (!lies_in_name(path, name)) {
+        return NULL;
+    }
+    /* A file that is mounted by itself lies in its volume under its own name. */
+    const char *slash = strrchr(name, '/');
+    bool is_file = slash != NULL && cli_volume_has_one_file(volume);
+    return mu_xasprintf("%s%s", volume,
+                        path + (is_file ? (size_t)(slash - name) : strlen(name)));
 }
 
 static bool has_selected_name(const struct cli_selection *selection,
@@ -44,9 +72,6 @@ static bool has_selected_name(const struct cli_selection *selection,
 static void
 select_volume(struct cli_selection *selection, const char *owner, const char *volume)
 {
-    if (!has_selected_name(selection, owner, volume)) {
-        return;
-    }
     if (json_object_get(selection->owners, owner) == NULL) {
         (void)json_object_set_new(selection->owners, owner, json_object());
     }
@@ -72,6 +97,61 @@ static void select_volumes_of(struct cli_selection *selection, const json_t *app
     }
 }
 
+/* Let the volume compete for the selection's path. The innermost volume wins. */
+static void
+offer_volume(struct cli_selection *selection, const char *owner, const char *volume)
+{
+    const char *name = cli_selection_name_in_file(selection, owner, volume);
+    /* A generated name works too. A former key does not, because it may mean another
+     * volume now. */
+    if (cmp_is_derived_name(volume) && cli_is_below(selection->path, volume)) {
+        const char *rest = selection->path + strlen(volume);
+        mu_auto_free char *before = selection->path;
+        selection->path =
+            mu_xasprintf("%s%s", name, cli_volume_has_one_file(volume) ? "" : rest);
+    }
+    if (lies_in_name(selection->path, name) &&
+        (selection->name == NULL || strlen(name) > strlen(selection->name))) {
+        free(selection->name);
+        selection->name = mu_xstrdup(name);
+    }
+}
+
+static void narrow_selection(struct cli_selection *selection, const char *path)
+{
+    size_t i, len = strlen(path);
+    while (len > 1 && path[len - 1] == '/') {
+        len--;
+    }
+    selection->path = mu_xstrndup(path, len);
+    const char *owner, *volume;
+    json_t *volumes, *value;
+    json_auto_t *all = selection->owners;
+    json_object_foreach (all, owner, volumes) {
+        json_object_foreach (volumes, volume, value) {
+            offer_volume(selection, owner, volume);
+        }
+    }
+    /* A dropped or kept volume must not hide a directory of a mounted one. */
+    const json_t *others = selection->name == NULL ? selection->rows : NULL;
+    json_array_foreach (others, i, value) {
+        if (cli_is_below(cli_text(value, "app"), selection->id)) {
+            offer_volume(selection, cli_text(value, "app"), cli_text(value, "path"));
+        }
+    }
+    if (selection->name == NULL) {
+        selection->name = mu_xstrdup(selection->path);
+    }
+    selection->owners = json_object();
+    json_object_foreach (all, owner, volumes) {
+        json_object_foreach (volumes, volume, value) {
+            if (has_selected_name(selection, owner, volume)) {
+                select_volume(selection, owner, volume);
+            }
+        }
+    }
+}
+
 int cli_selection_read(struct cli_session *s,
                        const char *word,
                        const json_t *rows,
@@ -79,10 +159,8 @@ int cli_selection_read(struct cli_session *s,
 {
     size_t i, len = strcspn(word, ":");
     mu_auto_free char *scope = mu_xstrndup(word, len);
-    *out = (struct cli_selection){.id = cli_app_id(scope),
-                                  .name = word[len] == ':' ? word + len + 1 : NULL,
-                                  .rows = rows,
-                                  .owners = json_object()};
+    *out = (struct cli_selection){
+        .id = cli_app_id(scope), .rows = rows, .owners = json_object()};
     json_auto_t *list = NULL;
     int status = cli_get(s, "/v2/apps?embed=apps.muster", &list);
     out->apps = json_incref(json_object_get(list, "apps"));
@@ -93,14 +171,31 @@ int cli_selection_read(struct cli_session *s,
             select_volumes_of(out, app);
         }
     }
+    if (word[len] == ':') {
+        narrow_selection(out, word + len + 1);
+    }
     return status;
 }
 
 void cli_selection_release(struct cli_selection *selection)
 {
     free(selection->id);
+    free(selection->name);
+    free(selection->path);
     json_decref(selection->apps);
     json_decref(selection->owners);
+}
+
+int cli_selection_check_whole(struct cli_session *s,
+                              const struct cli_selection *selection)
+{
+    if (selection->name == NULL || strcmp(selection->name, selection->path) == 0) {
+        return CLI_DONE;
+    }
+    cli_error(s,
+              "'%s' is a part of the volume '%s', and a restore replaces a whole volume.",
+              selection->path, selection->name);
+    return CLI_USAGE;
 }
 
 bool cli_selection_has_row(const struct cli_selection *selection, const json_t *row)

@@ -1,9 +1,10 @@
 /* Finds the persistent volumes that an argument of `muster volume` means.
  *
  * The argument is a project or a service, which ":NAME" can narrow to one volume. NAME is
- * the volume's key or relative path in the Compose file. A Compose service also means the
- * volumes that it borrows, because its user has not chosen their owner. The selection
- * follows the definitions, so it includes volumes whose host is lost. */
+ * the volume's key or relative path in the Compose file, or a path inside it. A Compose
+ * service also means the volumes that it borrows, because its user has not chosen their
+ * owner. The selection follows the definitions, so it includes volumes whose host is
+ * lost. */
 #ifndef MU_CLI_VOLUMES_SELECTION_H
 #define MU_CLI_VOLUMES_SELECTION_H
 
@@ -15,7 +16,8 @@ struct cli_session;
 
 struct cli_selection {
     char *id;
-    const char *name;   /* points into the argument. NULL: all volumes */
+    char *name; /* of the volume in the Compose file. NULL: all volumes */
+    char *path; /* as the argument has it: that name, or a path inside the volume */
     const json_t *rows; /* of GET /muster/volumes; borrowed */
     json_t *apps;       /* the definitions of all apps */
     json_t *owners;     /* an app's id -> an object whose keys are its selected volumes */
@@ -31,10 +33,17 @@ void cli_selection_release(struct cli_selection *selection);
 #define CLI_AUTO_SELECTION                                                               \
     __attribute__((cleanup(cli_selection_release))) struct cli_selection
 
+/* For a restore: refuse a path inside a volume. Returns the exit status. */
+int cli_selection_check_whole(struct cli_session *s,
+                              const struct cli_selection *selection);
+
 /* The volume's key or relative path in the Compose file, or else `volume`. */
 const char *cli_selection_name_in_file(const struct cli_selection *selection,
                                        const char *owner,
                                        const char *volume);
+/* "VOLUME[/PATH]" for a path of the Compose file, or NULL if the path is not in the
+ * volume with this name. The caller frees the result. */
+char *cli_path_in_volume(const char *volume, const char *name, const char *path);
 /* This is also true for the dropped and kept volumes of the project or service. */
 bool cli_selection_has_row(const struct cli_selection *selection, const json_t *row);
 /* Is the owner another service, whose volume the selected one merely mounts too? */

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/connection/api.h"
 #include "cli/described.h"
+#include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
 
@@ -52,47 +54,270 @@ static json_t *list_saved(const json_t *backups, const char *project)
     return saved;
 }
 
-/* The app with the newest backup of the volume, or NULL. */
-static const char *find_source(const json_t *saved, const char *volume)
+static char *project_of(const char *app)
 {
-    size_t i, k;
-    const json_t *row, *name;
-    const char *source = NULL;
+    return mu_xstrndup(app, (size_t)(strrchr(app, '/') - app));
+}
+
+/* The app whose backup the order restores. */
+static const char *origin_of(const json_t *order)
+{
+    return cli_text(order, json_object_get(order, "of") != NULL ? "of" : "app");
+}
+
+/* The row of that app, as a list. */
+static json_t *list_origin(const struct cli_sources *sources, const json_t *order)
+{
+    mu_auto_free char *project = project_of(origin_of(order));
+    json_auto_t *saved = list_saved(sources->backups, project);
+    return json_pack("[O*]", cli_find(saved, "app", origin_of(order)));
+}
+
+/* ---- the volumes of backups ---- */
+
+/* Returns NULL at the end. */
+static const char *saved_volume(const json_t *row, size_t index)
+{
+    return json_string_value(json_array_get(json_object_get(row, "volumes"), index));
+}
+
+/* The row with the newest backup of the volume, or NULL. */
+static const json_t *find_saved(const json_t *saved, const char *volume)
+{
+    size_t i;
+    const json_t *row, *found = NULL;
     json_array_foreach (saved, i, row) {
-        json_array_foreach (json_object_get(row, "volumes"), k, name) {
-            if (json_is_string(name) && strcmp(json_string_value(name), volume) == 0) {
-                source = cli_text(row, "app");
+        for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
+            found = strcmp(saved_volume(row, k), volume) == 0 ? row : found;
+        }
+    }
+    return found;
+}
+
+/* The app may have renamed the volume since its backup, or it may be deleted. */
+static const char *
+saved_name(const struct cli_sources *sources, const json_t *row, const char *volume)
+{
+    const char *present =
+        cli_selection_name_in_file(sources->selection, cli_text(row, "app"), volume);
+    const char *recorded = cli_text(json_object_get(row, "sources"), volume);
+    return strcmp(present, volume) == 0 && recorded[0] != '\0' ? recorded : present;
+}
+
+static bool owns_volume(const json_t *app, const char *volume)
+{
+    const json_t *entries = json_object_get(json_object_get(app, "container"), "volumes");
+    return json_object_get(cli_find(entries, "containerPath", volume), "persistent") !=
+           NULL;
+}
+
+/* Does an app in the project of this one own the volume? */
+static bool project_has_volume(const struct cli_sources *sources,
+                               const char *member,
+                               const char *volume)
+{
+    size_t i;
+    const json_t *app;
+    mu_auto_free char *project = project_of(member);
+    json_array_foreach (sources->selection->apps, i, app) {
+        mu_auto_free char *own = project_of(cli_text(app, "id"));
+        if (strcmp(own, project) == 0 && owns_volume(app, volume)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the plan for one app ---- */
+
+struct restore_plan {
+    const struct cli_sources *sources;
+    const json_t *saved;
+    const char *owner;
+    json_t *whole;      /* a source app -> the `parts` of its order, which may be empty */
+    json_t *insertions; /* objects with `of`, `to` and `from`, outermost first */
+};
+
+static void add_part(const struct restore_plan *p,
+                     const json_t *row,
+                     const char *to,
+                     const char *from)
+{
+    const char *source = cli_text(row, "app");
+    if (strchr(to, '/') != NULL) {
+        size_t at = json_array_size(p->insertions);
+        while (at > 0 && strlen(cli_text(json_array_get(p->insertions, at - 1), "to")) >
+                             strlen(to)) {
+            at--;
+        }
+        (void)json_array_insert_new(
+            p->insertions, at,
+            json_pack("{ssssss}", "of", source, "to", to, "from", from));
+        return;
+    }
+    if (json_object_get(p->whole, source) == NULL) {
+        (void)json_object_set_new(p->whole, source, json_object());
+    }
+    (void)json_object_set_new(json_object_get(p->whole, source), to, json_string(from));
+}
+
+/* Does a volume of a backup go to another container path? */
+static bool has_new_places(const struct restore_plan *p)
+{
+    const char *source, *to;
+    json_t *parts, *from;
+    bool has = json_array_size(p->insertions) > 0;
+    json_object_foreach (p->whole, source, parts) {
+        json_object_foreach (parts, to, from) {
+            has |= strcmp(to, json_string_value(from)) != 0;
+        }
+    }
+    return has;
+}
+
+/* Is this the newest backup of a volume that the restored project lacks? */
+static bool is_stray(const struct restore_plan *p, const json_t *row, const char *volume)
+{
+    return find_saved(p->saved, volume) == row &&
+           !project_has_volume(p->sources, p->owner, volume);
+}
+
+/* Plan the volume from the innermost saved one that contains it. Returns its row, or
+ * NULL. */
+static const json_t *
+plan_outer(const struct restore_plan *p, const char *volume, const char *name)
+{
+    const json_t *row, *best = find_saved(p->saved, volume);
+    if (best != NULL) {
+        add_part(p, best, volume, volume);
+        return best;
+    }
+    size_t i, longest = 0;
+    mu_auto_free char *from = NULL, *to = cli_path_in_volume(volume, name, name);
+    json_array_foreach (p->saved, i, row) {
+        /* A volume that existed then had the data, and the saved one only its mount
+         * point. */
+        bool had_volume =
+            json_object_get(json_object_get(row, "sources"), volume) != NULL;
+        for (size_t k = 0; !had_volume && saved_volume(row, k) != NULL; k++) {
+            const char *outer = saved_volume(row, k),
+                       *outer_name = saved_name(p->sources, row, outer);
+            mu_auto_free char *path = cli_path_in_volume(outer, outer_name, name);
+            if (path != NULL && strlen(outer_name) >= longest &&
+                is_stray(p, row, outer)) {
+                longest = strlen(outer_name);
+                best = row;
+                free(from);
+                from = mu_steal(&path);
             }
         }
     }
-    return source;
+    if (best != NULL) {
+        add_part(p, best, to, from);
+    }
+    return best;
 }
 
-/* Returns whether one of the apps that it adds to `chosen` is not the namesake. */
-static bool choose_sources(const struct cli_sources *sources,
-                           const json_t *saved,
-                           const json_t *app,
-                           const char *namesake,
-                           json_t *chosen)
+/* Plan the saved volumes that lie inside this one. `outer` has the rest of its data. */
+static void plan_inner(const struct restore_plan *p,
+                       const char *volume,
+                       const char *name,
+                       const json_t *outer)
 {
-    bool has_other = false;
-    const char *volume, *owner = cli_text(app, "id");
-    const json_t *unused;
-    json_object_foreach (json_object_get(sources->selection->owners, owner), volume,
-                         unused) {
-        const char *source = find_source(saved, volume);
-        if (source == NULL || cli_volume_kind(app, volume) == MU_COMPOSE_PIN) {
-            continue;
-        }
-        (void)json_object_set_new(chosen, source, json_true());
-        if (strcmp(source, namesake) != 0) {
-            has_other = true;
-            cli_hint(sources->s, "The newest backup of the volume '%s' is that of %s.",
-                     cli_selection_name_in_file(sources->selection, owner, volume),
-                     source);
+    size_t i;
+    const json_t *row;
+    json_array_foreach (p->saved, i, row) {
+        for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
+            const char *inner = saved_volume(row, k),
+                       *inner_name = saved_name(p->sources, row, inner);
+            mu_auto_free char *to = cli_path_in_volume(volume, name, inner_name);
+            /* If the inner volume was gone at the outer backup, that backup has newer
+             * files. */
+            bool is_current =
+                outer == NULL || outer == row ||
+                json_object_get(json_object_get(outer, "sources"), inner) != NULL ||
+                project_has_volume(p->sources, cli_text(row, "app"), inner);
+            if (to != NULL && strcmp(name, inner_name) != 0 && is_current &&
+                is_stray(p, row, inner)) {
+                mu_auto_free char *from =
+                    cli_path_in_volume(inner, inner_name, inner_name);
+                add_part(p, row, to, from);
+                cli_hint(p->sources->s,
+                         "The backup has '%s' apart from '%s', so it is restored in a "
+                         "step of its own.",
+                         inner_name, name);
+            }
         }
     }
-    return has_other;
+}
+
+static void append_order(
+    const json_t *model, const char *source, json_t *parts, bool is_first, json_t *out)
+{
+    json_t *order = json_deep_copy(model);
+    if (!cli_is(order, "app", source)) {
+        (void)json_object_set_new(order, "of", json_string(source));
+    }
+    if (json_object_size(parts) > 0) {
+        (void)json_object_set(order, "parts", parts);
+    }
+    if (!is_first) {
+        (void)json_object_del(order, "emptyRest"); /* the rest is restored by now */
+    }
+    (void)json_array_append_new(out, order);
+}
+
+/* Returns whether the orders differ from one that takes the backup of `namesake` as it
+ * is. */
+static bool plan_app(const struct cli_sources *sources,
+                     const json_t *saved,
+                     const json_t *model,
+                     const char *namesake,
+                     json_t *out)
+{
+    json_auto_t *whole = json_object(), *insertions = json_array();
+    const struct restore_plan p = {sources, saved, cli_text(model, "app"), whole,
+                                   insertions};
+    const json_t *row, *app = cli_find(sources->selection->apps, "id", p.owner);
+    size_t i, first = json_array_size(out);
+    bool differs = false;
+    const json_t *entry;
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        entry) {
+        const char *volume = cli_text(entry, "containerPath");
+        if (!owns_volume(app, volume) || cli_volume_kind(app, volume) == MU_COMPOSE_PIN) {
+            continue;
+        }
+        const char *name =
+            cli_selection_name_in_file(sources->selection, p.owner, volume);
+        row = plan_outer(&p, volume, name);
+        plan_inner(&p, volume, name, row);
+        if (row != NULL && !cli_is(row, "app", namesake)) {
+            differs = true;
+            cli_hint(sources->s, "The newest backup of the volume '%s' is that of %s.",
+                     name, cli_text(row, "app"));
+        }
+    }
+    /* A backup from before 0.6.0 does not name its volumes. */
+    row = cli_find(saved, "app", namesake);
+    if (differs && row != NULL && json_object_get(row, "volumes") == NULL) {
+        (void)json_object_set_new(whole, namesake, json_object());
+    }
+    /* Where two backups have a volume, the newer one replaces the older. */
+    json_array_foreach (saved, i, row) {
+        json_t *parts = json_object_get(whole, cli_text(row, "app"));
+        if (parts != NULL) {
+            append_order(model, cli_text(row, "app"), has_new_places(&p) ? parts : NULL,
+                         json_array_size(out) == first, out);
+        }
+    }
+    json_array_foreach (insertions, i, entry) {
+        json_auto_t *parts =
+            json_pack("{ss}", cli_text(entry, "to"), cli_text(entry, "from"));
+        append_order(model, cli_text(entry, "of"), parts, json_array_size(out) == first,
+                     out);
+    }
+    return differs || has_new_places(&p);
 }
 
 bool cli_sources_is_dumped(const json_t *app)
@@ -102,7 +327,7 @@ bool cli_sources_is_dumped(const json_t *app)
 
 bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t *out)
 {
-    const char *owner = cli_text(order, "app"), *name = strrchr(owner, '/');
+    const char *owner = cli_text(order, "app");
     const json_t *app = cli_find(sources->selection->apps, "id", owner);
     /* Other apps can have different volumes of one name. */
     if (!cli_has_private_form(app) && !cli_is_volume_owner(app)) {
@@ -112,52 +337,149 @@ bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t 
     if (cli_sources_is_dumped(app)) {
         return false;
     }
-    mu_auto_free char *project = sources->project != NULL
-                                     ? mu_xstrdup(sources->project)
-                                     : mu_xstrndup(owner, (size_t)(name - owner));
-    mu_auto_free char *namesake = mu_xasprintf("%s%s", project, name);
-    json_auto_t *saved = list_saved(sources->backups, project), *chosen = json_object();
-    bool has_other = choose_sources(sources, saved, app, namesake, chosen);
-    /* A backup from before 0.6.0 does not name its volumes. */
-    const json_t *row = cli_find(saved, "app", namesake);
-    if (has_other && row != NULL && json_object_get(row, "volumes") == NULL) {
-        (void)json_object_set_new(chosen, namesake, json_true());
-    }
-    /* Where two backups have a volume, the newer one replaces the older. */
-    size_t i, first = json_array_size(out);
-    json_array_foreach (saved, i, row) {
-        const char *source = cli_text(row, "app");
-        if (json_object_get(chosen, source) == NULL) {
-            continue;
-        }
-        json_t *part = json_copy(order);
-        if (strcmp(source, owner) != 0) {
-            (void)json_object_set_new(part, "of", json_string(source));
-        }
-        if (json_array_size(out) > first) {
-            (void)json_object_del(part, "emptyRest"); /* the rest is restored by now */
-        }
-        (void)json_array_append_new(out, part);
-    }
-    return has_other;
+    mu_auto_free char *project =
+        sources->project != NULL ? mu_xstrdup(sources->project) : project_of(owner);
+    mu_auto_free char *namesake = mu_xasprintf("%s%s", project, strrchr(owner, '/'));
+    json_auto_t *saved = list_saved(sources->backups, project);
+    return plan_app(sources, saved, order, namesake, out);
 }
 
-bool cli_sources_can_place(const struct cli_sources *sources, const char *source)
+void cli_sources_adapt(const struct cli_sources *sources, json_t *order, json_t *out)
+{
+    json_auto_t *saved = list_origin(sources, order), *orders = json_array();
+    if (plan_app(sources, saved, order, origin_of(order), orders)) {
+        (void)json_array_extend(out, orders);
+    } else {
+        (void)json_array_append(out, order);
+    }
+}
+
+/* ---- checks ---- */
+
+/* Does a volume of the backup have a place in the project of `member`? */
+static bool has_place(const struct cli_sources *sources,
+                      const json_t *orders,
+                      const char *member,
+                      const char *volume)
 {
     size_t i;
-    const json_t *name;
-    json_t *volumes;
-    const char *owner;
-    json_auto_t *saved = list_saved(sources->backups, sources->project),
-                *present = json_object();
-    json_object_foreach (sources->selection->owners, owner, volumes) {
-        (void)json_object_update(present, volumes);
+    const char *to;
+    const json_t *order, *from;
+    bool has = project_has_volume(sources, member, volume);
+    json_array_foreach (orders, i, order) {
+        json_object_foreach (json_object_get(order, "parts"), to, from) {
+            has |= cli_is_below(json_string_value(from), volume);
+        }
     }
+    return has;
+}
+
+bool cli_sources_can_place(const struct cli_sources *sources,
+                           const json_t *orders,
+                           const char *source)
+{
+    json_auto_t *saved = list_saved(sources->backups, sources->project);
+    const json_t *row = cli_find(saved, "app", source);
+    const char *member = cli_text(cli_find(orders, "of", source), "app");
     bool can = true;
-    json_array_foreach (json_object_get(cli_find(saved, "app", source), "volumes"), i,
-                        name) {
-        can &= json_is_string(name) &&
-               json_object_get(present, json_string_value(name)) != NULL;
+    for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
+        can &= has_place(sources, orders, member, saved_volume(row, k));
     }
     return can;
+}
+
+/* Does the app own a volume with this name in the Compose file? */
+static bool
+owns_name(const struct cli_sources *sources, const json_t *app, const char *name)
+{
+    size_t i;
+    const json_t *entry;
+    bool owns = false;
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        entry) {
+        const char *volume = cli_text(entry, "containerPath");
+        owns |= owns_volume(app, volume) &&
+                strcmp(cli_selection_name_in_file(sources->selection, cli_text(app, "id"),
+                                                  volume),
+                       name) == 0;
+    }
+    return owns;
+}
+
+/* Only the volumes of an app's latest backup are known. */
+static bool
+fits_app(const struct cli_sources *sources, const json_t *orders, const json_t *order)
+{
+    json_auto_t *saved = list_origin(sources, order);
+    const json_t *row =
+        cli_is(order, "backup", "latest") ? json_array_get(saved, 0) : NULL;
+    const char *owner = cli_text(order, "app");
+    const json_t *app = cli_find(sources->selection->apps, "id", owner);
+    if (app == NULL || saved_volume(row, 0) == NULL) {
+        return true;
+    }
+    bool fits = json_object_get(order, "parts") != NULL;
+    for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
+        const char *volume = saved_volume(row, k),
+                   *name = saved_name(sources, row, volume);
+        fits |= owns_volume(app, volume);
+        if (has_place(sources, orders, owner, volume)) {
+            continue;
+        }
+        /* Its name has gone to another volume, which would get the wrong data. */
+        if (owns_name(sources, app, name) &&
+            !json_is_true(json_object_get(order, "force"))) {
+            cli_hint(sources->s,
+                     "The backup has two volumes that were called '%s'. --force restores "
+                     "the first of them.",
+                     name);
+            return false;
+        }
+        /* Without `parts`, the leader says so. */
+        if (json_object_get(order, "parts") != NULL) {
+            cli_hint(sources->s,
+                     "Warning: The project has no place for '%s' from the backup of %s.",
+                     name, origin_of(order));
+        }
+    }
+    if (!fits) {
+        cli_hint(sources->s, "%s has no place for '%s' from the backup of %s.", owner,
+                 saved_name(sources, row, saved_volume(row, 0)), origin_of(order));
+    }
+    return fits;
+}
+
+/* Returns the exit status. */
+static int ask_leader(struct cli_session *s, const json_t *order)
+{
+    struct cli_reply r;
+    json_auto_t *question = json_deep_copy(order);
+    (void)json_object_set_new(question, "dryRun", json_true());
+    int status = cli_ask(s, "POST", "/muster/backups/operations", question, &r);
+    /* A leader of 0.6.0 knows neither `dryRun` nor `parts`. */
+    if (status == CLI_DONE && !cli_reply_is_good(&r) &&
+        (r.status != 400 || json_object_get(order, "parts") != NULL)) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+int cli_sources_check(const struct cli_sources *sources, const json_t *orders)
+{
+    size_t i;
+    const json_t *order;
+    json_array_foreach (orders, i, order) {
+        /* The leader refuses a single restore before it replaces anything. */
+        int status =
+            json_array_size(orders) > 1 ? ask_leader(sources->s, order) : CLI_DONE;
+        if (status == CLI_DONE && !fits_app(sources, orders, order)) {
+            status = CLI_CONFLICT;
+        }
+        if (status != CLI_DONE) {
+            cli_error(sources->s, "Nothing is restored.");
+            return status;
+        }
+    }
+    return CLI_DONE;
 }

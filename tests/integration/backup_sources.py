@@ -20,9 +20,9 @@ class Project:
     def compose(self, *words, code=0):
         return muster(HOST, "compose", "-f", HOST.dir / "compose.json", "-p", self.name, *words, code=code)
 
-    def up(self, **services):
+    def up(self, *options, **services):
         (HOST.dir / "compose.json").write_text(json.dumps({"services": services, "volumes": {"rows": {}, "uploads": {}}}))
-        self.compose("up", "--wait", "--remove-orphans")
+        self.compose("up", "--wait", "--remove-orphans", *options)
 
     def write(self, text):
         self.compose("exec", "app", "sh", "-c", f"echo {text} | tee /rows/f /uploads/f")
@@ -118,13 +118,40 @@ def two_backups_fill_one_app():
     staging.check("saved")
 
 
+def mounts_that_were_narrowed_widened_and_renamed():
+    """Each volume of `shop` keeps its first name, and a new project has none of those."""
+    shop, staging = Project("press"), Project("press-staging")
+    files = "/narrow/uploads/f", "/wide/f", "/wide/media/f", "/renamed/f"
+    for mounts in ("./narrow:/narrow", "./wide/media:/wide/media", "./old:/renamed"), ("./narrow/uploads:/narrow/uploads", "./wide:/wide", "./new:/renamed"):
+        app = {**APP, "volumes": mounts}
+        shop.up("--keep-mount-data", app=app)
+    shop.compose("exec", "app", "sh", "-ec", f"for f in {' '.join(files)}; do echo $f >$f; done")
+    shop.compose("backup")
+    shop.compose("down", "--remove-project")
+    staging.up(app=app)
+    said = muster(HOST, "volume", "restore", shop.name, staging.name, "--backup=latest")
+    HOST.wait_running(f"{staging.name}/app", 1)
+    check(staging.compose("exec", "app", "cat", *files).split() == list(files) and "Note" not in said, "each file is at its place", said)
+
+
+def no_part_is_restored_unless_all_fit():
+    shop, staging = Project("mail"), Project("mail-staging")
+    shop.up(app=APP, db={**APP, "volumes": ["./one:/data"]})
+    shop.compose("backup")
+    staging.up(app=APP, db={**APP, "volumes": ["./other:/data"]})
+    staging.write("staging")
+    check("'./one'" in muster(HOST, "volume", "restore", shop.name, staging.name, "--backup=latest", code=5), "the refusal names the volume")
+    staging.check("staging")
+
+
 def main():
     cluster.use_cheaper_programs()
     with HOST:
         wait(lambda: HOST.ask("GET", "/muster/network")[2].get("is_ready"), "the private network is ready")
         add_target(HOST)
         try:
-            cluster.main(a_volume_that_became_shared, *cluster.if_long(
+            cluster.main(a_volume_that_became_shared, mounts_that_were_narrowed_widened_and_renamed, *cluster.if_long(
+                no_part_is_restored_unless_all_fit,
                 a_volume_that_is_no_longer_shared, another_app_with_the_name_of_a_volume_is_no_source, a_cron_job_may_read_the_volume_of_a_dump,
                 a_service_that_has_begun_to_dump_gets_its_volume, two_backups_fill_one_app))
         except SystemExit as end:

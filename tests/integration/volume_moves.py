@@ -311,10 +311,11 @@ def data_under_a_former_key_is_not_mistaken():
         check(["#second#" in str(path) for path in cluster.paths(c.dir / "old", "volumes/roles/*/*/copied")] == [True], "a copy goes by the present key")
         c.accepted("DELETE", "/v2/apps/shop/a")
         deploy("b", {"pg": "pg", "second": "v"})
-        check("'v', but not 'pg'" in c.run("volume", "restore", "shop/a", "shop/b", "--backup=latest", code=1), "the restore of a backup fails")
         wait(lambda: [row["state"] for row in c.get("/muster/volumes")["volumes"]].count("kept") >= 2, "the data is kept")
         said = c.run("volume", "restore", "shop", code=None)
         check("kept volume 'v' of /shop/a" in said and "' /shop/b --node" in said, "kept data of former names is pointed out", said)
+        said = c.run("volume", "restore", "shop/a", "shop/b", "--backup=latest")
+        check("not restored" not in said and "stays as it is" not in said, "the backup of a renamed volume goes by its present key", said)
 
 
 def a_retired_owner_is_verified_only_like_its_own_group():

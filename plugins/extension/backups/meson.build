@@ -6,7 +6,7 @@ backups_sources += files('targets/address.c', 'targets/errands.c', 'targets/prob
 
 backups_sources += files('leader/actions.c', 'leader/cluster.c', 'leader/leader.c', 'leader/operations.c', 'leader/origins.c', 'leader/records.c', 'leader/routes.c',
     'leader/schedule.c', 'leader/start.c', 'leader/trial.c', 'machine/operation.c')
-backups_sources += files('leader/advice.c', 'leader/borrowers.c', 'leader/coverage.c', 'leader/series.c', 'leader/sizes.c')
+backups_sources += files('leader/advice.c', 'leader/borrowers.c', 'leader/coverage.c', 'leader/names.c', 'leader/series.c', 'leader/sizes.c')
 
 plugin_list += {'extension_backups': {'sources': backups_sources,
     'deps': [dep_json_routes, dep_uv, dep_common, declare_dependency(include_directories: '.', link_with: mu_cron)]}}

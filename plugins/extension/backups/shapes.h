@@ -77,7 +77,7 @@ PLUG_SHAPE(SHRUNK, SHRUNK_FIELDS);
     F(NUMBER, since) F(NUMBER, seen) F(NUMBER, failures) \
     F(RECORD_LIST, backups, BACKUP) F(RECORD, last, OUTCOME) F(RECORD, trial, OUTCOME) \
     F(FLAG, trialFailedAgain) F(TEXT, proven) F(NUMBER, accepted) \
-    F(RECORD_LIST, shrunk, SHRUNK) F(MAP, volumes)
+    F(RECORD_LIST, shrunk, SHRUNK) F(MAP, volumes) F(MAP, sources)
 PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
 
 #define OPERATION_FIELDS(F) \
@@ -87,7 +87,7 @@ PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
     F(TEXT, work) F(NUMBER, attempts) F(MAP, earlier) F(TEXT, stamp) F(LIST, borrowers) \
     F(TEXT, cancelled) F(TEXT, state) F(TEXT, note) F(TEXT, remark) F(TEXT, reason) \
     F(TEXT, backup) F(NUMBER, bytes) F(NUMBER, pauseMs) F(FLAG, down) F(NUMBER, began) \
-    F(FLAG, ending) F(NUMBER, ended) F(TEXT, of) F(TEXT, ofLedger)
+    F(FLAG, ending) F(NUMBER, ended) F(TEXT, of) F(TEXT, ofLedger) F(MAP, parts)
 PLUG_SHAPE(OPERATION, OPERATION_FIELDS);
 
 /* Of one attempt (leader/actions.h). They are not stored. */
@@ -142,7 +142,7 @@ PLUG_SHAPE(GRAFT, GRAFT_FIELDS);
     F(RECORD, repository, REPOSITORY) F(TEXT, snapshot) F(TEXT, dump) \
     F(NUMBER, accepted) F(RECORD, keep, KEEP) F(TEXT, spare) F(TEXT, app) F(TEXT, home) \
     F(FLAG, stamps) F(TEXT, target) F(NUMBER, apps) F(NUMBER, began) F(TEXT, images) \
-    F(FLAG, mustExist)
+    F(FLAG, mustExist) F(MAP, parts)
 PLUG_SHAPE(ORDER, ORDER_FIELDS);
 
 #define PEAK_FIELDS(F) F(TEXT, volume) F(NUMBER, bytes) F(TEXT, id)
@@ -155,7 +155,7 @@ PLUG_SHAPE(PEAK, PEAK_FIELDS);
     F(RECORD_LIST, snapshots, BACKUP) F(RECORD_LIST, peaks, PEAK) F(MAP, volumes) \
     F(MAP, directories) F(MAP, kept) F(TEXT, dump) F(TEXT, maybeDump) F(TEXT, stamp) \
     F(TEXT, volume) F(FLAG, last) F(TEXT, hostKey) F(TEXT, target) F(TEXT, pruning) \
-    F(TEXT, warning)
+    F(TEXT, warning) F(MAP, parts)
 PLUG_SHAPE(RESULT, RESULT_FIELDS);
 
 /* How to undo a freeze (program/freeze.c). */
@@ -184,7 +184,8 @@ PLUG_SHAPE(RESTIC_LINE, RESTIC_LINE_FIELDS);
 
 #define WISH_FIELDS(F) \
     F(TEXT, kind) F(TEXT, app) F(TEXT, instance) F(TEXT, backup) F(TEXT, node) \
-    F(FLAG, force) F(FLAG, acceptSize) F(FLAG, emptyRest) F(TEXT, of)
+    F(FLAG, force) F(FLAG, acceptSize) F(FLAG, emptyRest) F(TEXT, of) F(MAP, parts) \
+    F(FLAG, dryRun)
 PLUG_SHAPE(WISH, WISH_FIELDS);
 
 #define REFUSAL_FIELDS(F) F(TEXT, message)
@@ -193,11 +194,15 @@ PLUG_SHAPE(REFUSAL, REFUSAL_FIELDS);
 #define GAP_FIELDS(F) F(TEXT, path) F(TEXT, message)
 PLUG_SHAPE(GAP, GAP_FIELDS);
 
+#define NAMED_FIELDS(F) INSTANCE_FIELDS(F) F(LIST, names) F(FLAG, onlyVolumes)
+PLUG_SHAPE(NAMED, NAMED_FIELDS);
+
 #define INSTANCE_ROW_FIELDS(F) \
     INSTANCE_FIELDS(F) F(TEXT, instance) F(TEXT, host) F(FLAG, lost) F(TEXT, to) \
     F(TEXT, path) F(FLAG, targetExists) F(TEXT, repository) F(TEXT, next) \
     F(FLAG, overdue) F(LIST, backups) F(MAP, last) F(MAP, trial) F(TEXT, shrunk) \
-    F(RECORD_LIST, lacks, GAP) F(FLAG, standby) F(FLAG, idle) F(LIST, volumes)
+    F(RECORD_LIST, lacks, GAP) F(FLAG, standby) F(FLAG, idle) F(LIST, volumes) \
+    F(MAP, sources)
 PLUG_SHAPE(INSTANCE_ROW, INSTANCE_ROW_FIELDS);
 
 /* Beside the public fields of the record. */

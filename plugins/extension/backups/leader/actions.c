@@ -9,6 +9,7 @@
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
 #include "leader/coverage.h"
+#include "leader/names.h"
 #include "leader/origins.h"
 #include "leader/series.h"
 #include "leader/sizes.h"
@@ -467,7 +468,15 @@ static void take_download(struct bk_operation *o, const json_t *line)
         answer_with(o, BK_UNSURE);
         return;
     }
-    if (!plug_has_text(o->record, OPERATION.of, "") &&
+    bool has_parts = plug_get(o->record, OPERATION.parts) != NULL;
+    if (has_parts && plug_get(line, RESULT.parts) == NULL) {
+        fail_action(o,
+                    "the volumes have other names than in the backup, which %s cannot "
+                    "restore. Upgrade that host",
+                    plug_get_text(o->record, OPERATION.to));
+        return;
+    }
+    if (!has_parts && !plug_has_text(o->record, OPERATION.of, "") &&
         json_object_size(plug_get(line, RESULT.directories)) == 0) {
         fail_action(o,
                     "the backup has none of this app's volumes. Give them the names that "
@@ -495,6 +504,8 @@ static void note_saved_volumes(struct bk_operation *o, const json_t *upload)
         app != NULL && (plug_is_compose_service(app) || plug_only_owns_volumes(app));
     plug_set(o->ledger, LEDGER.volumes,
              is_of_compose ? plug_share(upload, RESULT.volumes) : NULL);
+    plug_set(o->ledger, LEDGER.sources,
+             is_of_compose ? bk_names_of_project(o->env, app->id) : NULL);
     mu_app_unref(app);
 }
 
@@ -593,7 +604,8 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
                          FACT(o, ticket));
     }
     if (action == BK_DOWNLOAD) {
-        return json_pack("{s:s,s:s,s:s}", ORDER.step.key, "download", ORDER.dump.key,
+        return json_pack("{s:s,s:o*,s:s,s:s}", ORDER.step.key, "download",
+                         ORDER.parts.key, plug_share(r, OPERATION.parts), ORDER.dump.key,
                          plug_get_text(policy, POLICY.path), ORDER.snapshot.key,
                          plug_has_text(r, OPERATION.backup, "")
                              ? "latest"

@@ -5,6 +5,7 @@
 #include "apps/backups/gaps.h"
 #include "apps/compose/volumes.h"
 #include "kit/alloc.h"
+#include "leader/names.h"
 
 enum { REMARK_BYTES_MAX = 2000 };
 
@@ -104,10 +105,13 @@ void bk_coverage_remark_gaps(const struct bk_env *env, json_t *record)
     mu_auto_free char *around = mu_xstrndup(dump, strcspn(dump, "/"));
     for (size_t i = 0; i < json_array_size(gaps); i++) {
         const char *path = plug_get_text(json_array_get(gaps, i), GAP.path);
+        mu_auto_free char *name =
+            bk_name_of_volume(env, plug_get_text(record, OPERATION.app), path);
         if (strcmp(path, around) == 0) {
-            bk_remark(record, "the backup has only '%s' of the volume '%s'", dump, path);
+            bk_remark(record, "the backup has only '%s%s' of the volume '%s'", name,
+                      dump + strlen(around), name);
         } else {
-            bk_remark(record, "the backup lacks '%s'", path);
+            bk_remark(record, "the backup lacks '%s'", name);
         }
     }
 }
@@ -196,6 +200,14 @@ static char *look_outside(const struct bk_env *env, const struct bk_restore *r)
     return o.on_host;
 }
 
+/* Does the restore bring only one path inside a volume, because the request says so? */
+static bool is_insertion(const struct bk_restore *r)
+{
+    const char *first =
+        json_object_iter_key(json_object_iter(plug_get(r->record, OPERATION.parts)));
+    return first != NULL && strchr(first, '/') != NULL;
+}
+
 /* Return one of the backup's volumes that the app lacks, or NULL. */
 static const char *remark_on_unused(const struct bk_restore *r)
 {
@@ -242,21 +254,29 @@ static int check_renamed(const struct bk_env *env,
 }
 
 /* Return true if the instance's present files must stay in this volume. */
-static bool plan_volume(const struct bk_restore *r, const char *name, bool has_files)
+static bool plan_volume(const struct bk_env *env,
+                        const struct bk_restore *r,
+                        const char *name,
+                        bool has_files)
 {
+    if (is_insertion(r)) {
+        return has_files;
+    }
     size_t len = strlen(name);
+    mu_auto_free char *shown =
+        bk_name_of_volume(env, plug_get_text(r->record, OPERATION.app), name);
     if (plug_text(plug_get(r->download, RESULT.directories), name)[0] == '\0') {
-        bk_remark(r->record, "the backup has no volume '%s', which %s", name,
+        bk_remark(r->record, "the backup has no volume '%s', which %s", shown,
                   has_files ? "stays as it is" : "begins empty");
         return has_files;
     }
     if (strncmp(r->dump, name, len) == 0 && r->dump[len] == '/') {
-        bk_remark(r->record,
-                  "only the dump '%s' is restored, and the app must load it. The rest of "
-                  "its volume %s",
-                  r->dump,
-                  has_files
-                      ? "stays as it is, so the app starts with its present data. If it "
+        bk_remark(
+            r->record,
+            "only the dump '%s%s' is restored, and the app must load it. The rest of "
+            "its volume %s",
+            shown, r->dump + len,
+            has_files ? "stays as it is, so the app starts with its present data. If it "
                         "loads a dump only into an empty volume, remove its files, or "
                         "restore with --empty-rest, which empties all else"
                       : "is empty");
@@ -307,7 +327,7 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
         const char *name = plug_get_text(volume, VOLUME.name);
         json_t *present = bk_find(plug_get(r->home, HOME.volumes), VOLUME.name, name);
         if (is_pin_volume(volume) ||
-            !plan_volume(r, name, keeps && (present != NULL || is_waiting))) {
+            !plan_volume(env, r, name, keeps && (present != NULL || is_waiting))) {
             continue;
         }
         if (present == NULL) {
@@ -320,7 +340,10 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
         }
         json_array_append(carried, present);
     }
-    if (check_renamed(env, r, remark_on_unused(r), err) < 0) {
+    /* A request with `parts` is one of several, and its client knows what the others
+     * restore. */
+    if (plug_get(r->record, OPERATION.parts) == NULL &&
+        check_renamed(env, r, remark_on_unused(r), err) < 0) {
         return NULL;
     }
     mu_auto_free char *on_host = look_outside(env, r);

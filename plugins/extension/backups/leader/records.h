@@ -3,13 +3,14 @@
  * A *ledger* describes the backups of one instance at one target. The repository is the
  * truth, and the ledger only serves the schedule and the lists.
  * Beside the members of the API, it has `since` (due times count from there), `failures`
- * in a row, and the backup that was last `proven`. sizes.h has two more.
+ * in a row, and the backup that was last `proven`. sizes.h has two more. `sources` has
+ * the names in the Compose file of all volumes that the project had at the last backup.
  *
  * An operation's record adds the agents `source` and `target`, the `work` of its scratch,
  * its `attempts`, why it was `cancelled`, and the homes that are `earlier` than its
  * switch. It also has the backup that a person has `named`, and whether the instance of a
  * restore was `lost` at the request. It is `ending` while its result is being stored.
- * `acceptSize` and `emptyRest` are those of the request.
+ * `acceptSize`, `emptyRest` and `parts` are those of the request.
  * A move has the `stamp` of the data that its target has adopted.
  * Loop thread. */
 #ifndef BACKUPS_LEADER_RECORDS_H

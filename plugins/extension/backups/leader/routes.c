@@ -3,16 +3,19 @@
 
 #include <muster/time.h>
 
+#include "apps/app_borrows.h"
 #include "apps/applying/owners.h"
 #include "apps/compose/volumes.h"
 #include "kit/administrator.h"
 #include "kit/alloc.h"
 #include "leader/coverage.h"
+#include "leader/names.h"
 #include "leader/operations.h"
 #include "leader/origins.h"
 #include "leader/schedule.h"
 #include "leader/series.h"
 #include "leader/sizes.h"
+#include "peers/older/masters.h"
 #include "rights/walls.h"
 #include "targets/targets.h"
 
@@ -131,16 +134,38 @@ static bool is_listed(const struct call *c, const json_t *object)
            is_allowed(c, MU_ACTION_VIEW_APPS, app);
 }
 
+static json_t *public_operation(const struct bk_env *env, const json_t *record)
+{
+    json_t *out = public_part(record);
+    bk_names_add(env, out);
+    return out;
+}
+
 /* With c, only the records that the request selects. */
-static json_t *public_parts(const json_t *records, const struct call *c)
+static json_t *
+public_operations(const struct bk_env *env, const json_t *records, const struct call *c)
 {
     json_t *out = json_array();
     for (size_t i = 0; i < json_array_size(records); i++) {
         if (c == NULL || is_listed(c, json_array_get(records, i))) {
-            json_array_append_new(out, public_part(json_array_get(records, i)));
+            json_array_append_new(out, public_operation(env, json_array_get(records, i)));
         }
     }
     return out;
+}
+
+static void describe_ledger(json_t *row, const json_t *ledger)
+{
+    size_t i;
+    const json_t *backup;
+    json_t *backups = json_array();
+    json_array_foreach (plug_get(ledger, LEDGER.backups), i, backup) {
+        json_array_append_new(backups, public_part(backup));
+    }
+    plug_set(row, INSTANCE_ROW.repository, plug_share(ledger, LEDGER.repository));
+    plug_set(row, INSTANCE_ROW.backups, backups);
+    plug_set(row, INSTANCE_ROW.volumes, list_saved_volumes(ledger));
+    plug_set(row, INSTANCE_ROW.sources, plug_share(ledger, LEDGER.sources));
 }
 
 static bool is_idle_home(const struct bk_env *env, const json_t *home)
@@ -192,12 +217,10 @@ static void list_instance(void *arg, const struct bk_instance *i)
     plug_set(row, INSTANCE_ROW.path, plug_share(i->policy, POLICY.path));
     plug_set(row, INSTANCE_ROW.targetExists,
              json_boolean(bk_target_exists(c->env, plug_get_text(i->policy, POLICY.to))));
-    plug_set(row, INSTANCE_ROW.repository, plug_share(i->ledger, LEDGER.repository));
+    describe_ledger(row, i->ledger);
+    bk_names_add(c->env, row);
     plug_set(row, INSTANCE_ROW.next, time_text(i->next_ms));
     plug_set(row, INSTANCE_ROW.overdue, json_boolean(i->is_overdue));
-    plug_set(row, INSTANCE_ROW.backups,
-             public_parts(plug_get(i->ledger, LEDGER.backups), NULL));
-    plug_set(row, INSTANCE_ROW.volumes, list_saved_volumes(i->ledger));
     plug_set(row, INSTANCE_ROW.last, public_part(plug_get(i->ledger, LEDGER.last)));
     plug_set(row, INSTANCE_ROW.trial, public_part(plug_get(i->ledger, LEDGER.trial)));
     mu_auto_free char *shrunk =
@@ -221,10 +244,7 @@ static json_t *list_former(const struct call *c)
         if (json_array_size(plug_get(ledger, LEDGER.backups)) > 0 && is_listed(c, row) &&
             bk_find(c->out, INSTANCE_ROW.repository,
                     plug_get_text(ledger, LEDGER.repository)) == NULL) {
-            plug_set(row, INSTANCE_ROW.repository, plug_share(ledger, LEDGER.repository));
-            plug_set(row, INSTANCE_ROW.backups,
-                     public_parts(plug_get(ledger, LEDGER.backups), NULL));
-            plug_set(row, INSTANCE_ROW.volumes, list_saved_volumes(ledger));
+            describe_ledger(row, ledger);
             json_array_append(rows, row);
         }
     }
@@ -251,7 +271,8 @@ on_backups(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     } else {
         bk_reply(arg, x, 200,
                  json_pack("{s:O,s:o,s:o}", "instances", instances, "former",
-                           list_former(&c), "operations", public_parts(records, &c)));
+                           list_former(&c), "operations",
+                           public_operations(arg, records, &c)));
     }
 }
 
@@ -326,7 +347,7 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
         bk_refuse(arg, x, 404, "There is no operation '%.64s'.", req->params[0]);
     } else if (strcmp(req->method, "GET") == 0 ||
                plug_get_number(r, OPERATION.ended) != 0) {
-        json_t *out = public_part(r);
+        json_t *out = public_operation(arg, r);
         plug_set(out, OPERATION_ROW.cluster, json_string(save_after(arg, r)));
         bk_reply(arg, x, 200, out);
     } else if (plug_get_flag(r, OPERATION.ending)) {
@@ -336,7 +357,7 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
         json_auto_t *one = json_pack("[O]", r);
         plug_set(r, OPERATION.cancelled, json_string("it was cancelled"));
         bk_operations_wake(arg);
-        reply_when_stored(&c, one, 200, public_part(r));
+        reply_when_stored(&c, one, 200, public_operation(arg, r));
     }
 }
 
@@ -352,6 +373,7 @@ static const char *useless_member(const json_t *wish, const char *kind)
                    {WISH.force.key, "restore move"},
                    {WISH.acceptSize.key, "backup"},
                    {WISH.of.key, "restore"},
+                   {WISH.parts.key, "restore"},
                    {WISH.emptyRest.key, "restore"}};
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const json_t *value = json_object_get(wish, members[i].key);
@@ -363,26 +385,45 @@ static const char *useless_member(const json_t *wish, const char *kind)
     return NULL;
 }
 
+/* Each key is a volume, or the only key is a path in one. The agent checks the paths. */
+static bool has_valid_parts(const json_t *wish)
+{
+    const char *to;
+    json_t *from, *parts = plug_get(wish, WISH.parts);
+    bool is_valid = parts == NULL || json_object_size(parts) > 0;
+    json_object_foreach (parts, to, from) {
+        is_valid &= json_string_length(from) > 0 &&
+                    (strchr(to, '/') == NULL || json_object_size(parts) == 1);
+    }
+    return is_valid;
+}
+
 static int check_wish(json_t *wish, struct mu_error *err)
 {
     const char *kind = "", *other, *backup = NULL, *node = NULL;
     int flag;
+    json_t *parts;
     json_error_t why;
     if (wish == NULL) {
         return mu_fail(err, MU_E_INVALID, "The body must be JSON of at most 8 KiB");
     }
-    if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b,s?s}",
-                       WISH.kind.key, &kind, WISH.app.key, &other, WISH.instance.key,
-                       &other, WISH.backup.key, &backup, WISH.node.key, &node,
-                       WISH.force.key, &flag, WISH.acceptSize.key, &flag,
-                       WISH.emptyRest.key, &flag, WISH.of.key, &other) < 0) {
+    if (json_unpack_ex(
+            wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b,s?s,s?o,s?b}",
+            WISH.kind.key, &kind, WISH.app.key, &other, WISH.instance.key, &other,
+            WISH.backup.key, &backup, WISH.node.key, &node, WISH.force.key, &flag,
+            WISH.acceptSize.key, &flag, WISH.emptyRest.key, &flag, WISH.of.key, &other,
+            WISH.parts.key, &parts, WISH.dryRun.key, &flag) < 0) {
         return mu_fail(
             err, MU_E_INVALID,
             "The body needs the texts 'kind' and 'app', and may have the texts "
-            "'instance', 'backup', 'of' and 'node', and the booleans 'force', "
-            "'acceptSize' and "
-            "'emptyRest': %s",
+            "'instance', 'backup', 'of' and 'node', the object 'parts', and the "
+            "booleans 'force', 'acceptSize', 'emptyRest' and 'dryRun': %s",
             why.text);
+    }
+    if (!has_valid_parts(wish)) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "'parts' must map volumes, or one path in a volume, to paths in the backup");
     }
     bool reads = strcmp(kind, "restore") == 0 || strcmp(kind, "verify") == 0;
     bool saves = strcmp(kind, "backup") == 0;
@@ -547,6 +588,12 @@ static bool has_own_data(const struct call *c)
 static int
 resolve_wish(const struct call *c, json_t *wish, json_t *homes, struct mu_error *err)
 {
+    if (plug_get(wish, WISH.parts) != NULL &&
+        plug_has_older_master(c->env->core, "0.7.0")) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "The volumes have other names than in the backup. Upgrade all "
+                       "masters to version 0.7.0 first");
+    }
     json_auto_t *held = homes_of_holders(c, wish);
     int rc = check_app(c, wish, err);
     /* An app with volumes of its own must not look saved when only its holder is. */
@@ -598,6 +645,64 @@ static int check_queue(const struct call *c,
                : 0;
 }
 
+/* The scheduler refuses this only when the operation has its turn. */
+static int
+check_not_dropped(const struct call *c, const json_t *homes, struct mu_error *err)
+{
+    size_t i, k;
+    const json_t *home, *volume;
+    int rc = 0;
+    struct mu_app *app = bk_app(c->env, c->app);
+    json_array_foreach (homes, i, home) {
+        json_array_foreach (plug_get(home, HOME.volumes), k, volume) {
+            const char *path = plug_get_text(volume, VOLUME.name);
+            if (rc == 0 && !plug_get_flag(home, HOME.lost) &&
+                plug_disk_at(app, path) == NULL) {
+                mu_auto_free char *name = bk_name_of_volume(c->env, c->app, path);
+                rc = mu_fail(err, MU_E_CONFLICT,
+                             "The instance would lose its dropped volume '%s'. Mount it "
+                             "again, or run \"muster volume delete '%s'\"",
+                             name, plug_get_text(volume, VOLUME.id));
+            }
+        }
+    }
+    mu_app_unref(app);
+    return rc;
+}
+
+/* Returns NULL after a failure. */
+static json_t *make_records(const struct call *c,
+                            const json_t *wish,
+                            const json_t *homes,
+                            struct mu_error *err)
+{
+    json_auto_t *records = json_array();
+    for (size_t i = 0; i < json_array_size(homes); i++) {
+        json_t *r = bk_operation_record(c->env, plug_get_text(wish, WISH.kind),
+                                        json_array_get(homes, i));
+        plug_set(r, OPERATION.backup,
+                 plug_has_text(wish, WISH.backup, "latest")
+                     ? NULL
+                     : plug_share(wish, WISH.backup));
+        plug_set(r, OPERATION.named, plug_share(r, OPERATION.backup));
+        if (plug_has_text(wish, WISH.kind, "restore")) {
+            plug_set(r, OPERATION.lost, plug_share(json_array_get(homes, i), HOME.lost));
+        }
+        plug_set(r, OPERATION.node, plug_share(wish, WISH.node));
+        plug_set(r, OPERATION.force, plug_share(wish, WISH.force));
+        plug_set(r, OPERATION.acceptSize, plug_share(wish, WISH.acceptSize));
+        plug_set(r, OPERATION.emptyRest, plug_share(wish, WISH.emptyRest));
+        plug_set(r, OPERATION.parts, plug_share(wish, WISH.parts));
+        plug_set(r, OPERATION.user, json_string(c->principal));
+        plug_set(r, OPERATION.of, plug_share(wish, WISH.of));
+        json_array_append_new(records, r);
+        if (plug_get(wish, WISH.of) != NULL && bk_origin_choose(c->env, r, err) < 0) {
+            return NULL;
+        }
+    }
+    return json_incref(records);
+}
+
 /* The person gets the origin's data, and so needs the same rights there. */
 static bool may_take_origin(const struct call *c, json_t *wish)
 {
@@ -634,7 +739,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     if (!may_order(&c, wish, c.app) || !may_take_origin(&c, wish)) {
         return;
     }
-    json_auto_t *homes = bk_homes(arg, c.app), *records = json_array();
+    json_auto_t *homes = bk_homes(arg, c.app);
     /* The ledgers must know their instances before an operation uses them. */
     if (homes == NULL || !bk_instances_each(arg, NULL, NULL)) {
         bk_refuse(arg, x, 503, "The leader has not loaded the apps. Try again.");
@@ -642,35 +747,24 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     }
     int rc = resolve_wish(&c, wish, homes, &err);
     rc = rc < 0 ? rc : check_queue(&c, wish, homes, &err);
-    for (size_t i = 0; rc == 0 && i < json_array_size(homes); i++) {
-        json_t *r = bk_operation_record(arg, plug_get_text(wish, WISH.kind),
-                                        json_array_get(homes, i));
-        plug_set(r, OPERATION.backup,
-                 plug_has_text(wish, WISH.backup, "latest")
-                     ? NULL
-                     : plug_share(wish, WISH.backup));
-        plug_set(r, OPERATION.named, plug_share(r, OPERATION.backup));
-        if (plug_has_text(wish, WISH.kind, "restore")) {
-            plug_set(r, OPERATION.lost, plug_share(json_array_get(homes, i), HOME.lost));
-        }
-        plug_set(r, OPERATION.node, plug_share(wish, WISH.node));
-        plug_set(r, OPERATION.force, plug_share(wish, WISH.force));
-        plug_set(r, OPERATION.acceptSize, plug_share(wish, WISH.acceptSize));
-        plug_set(r, OPERATION.emptyRest, plug_share(wish, WISH.emptyRest));
-        plug_set(r, OPERATION.user, json_string(req->principal));
-        plug_set(r, OPERATION.of, plug_share(wish, WISH.of));
-        rc = plug_get(wish, WISH.of) != NULL ? bk_origin_choose(arg, r, &err) : 0;
-        json_array_append_new(records, r);
+    if (rc == 0 && plug_get_flag(wish, WISH.dryRun) &&
+        plug_has_text(wish, WISH.kind, "restore")) {
+        rc = check_not_dropped(&c, homes, &err);
     }
-    if (rc < 0) {
-        bk_refuse(arg, x, rc == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
+    json_auto_t *records = rc == 0 ? make_records(&c, wish, homes, &err) : NULL;
+    if (records == NULL) {
+        bk_refuse(arg, x, err.code == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
         return;
+    }
+    if (plug_get_flag(wish, WISH.dryRun)) {
+        json_array_clear(records);
     }
     for (size_t i = 0; i < json_array_size(records); i++) {
         bk_operations_add(arg, json_array_get(records, i), true);
     }
-    reply_when_stored(&c, records, 202,
-                      json_pack("{s:o}", "operations", public_parts(records, NULL)));
+    reply_when_stored(
+        &c, records, 202,
+        json_pack("{s:o}", "operations", public_operations(arg, records, NULL)));
 }
 
 int bk_operation_routes_add(struct bk_env *env, struct mu_error *err)

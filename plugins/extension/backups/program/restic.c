@@ -20,12 +20,14 @@
 #include <muster/time.h>
 
 #include "base/utf8.h"
+#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/tree.h"
 #include "parts.h"
 #include "program/child.h"
 #include "program/dump.h"
+#include "program/paths.h"
 #include "program/repository.h"
 #include "program/scratch.h"
 
@@ -361,6 +363,73 @@ static int fill_stage(struct step *s,
     return rc < 0 ? rc : repository_run(&s->r, words, options, s->err);
 }
 
+/* The path in the snapshot that the part `name` gets, or NULL. *out_to is its place: the
+ * part, or a path in it. The order's `parts` map such places to paths in the snapshot. A
+ * place inside a part is restored alone. The others serve only if the snapshot has no
+ * part of that name. */
+static const char *source_of(const struct step *s,
+                             const json_t *snapshot,
+                             const char *name,
+                             const char **out_to)
+{
+    json_t *parts = plug_get(s->order, ORDER.parts);
+    const char *first = json_object_iter_key(json_object_iter(parts));
+    size_t len = strlen(name);
+    if (first != NULL && strchr(first, '/') != NULL) {
+        *out_to = first;
+        return strncmp(first, name, len) == 0 && first[len] == '/'
+                   ? plug_text(parts, first)
+                   : NULL;
+    }
+    mu_auto_free char *label = label_of(name);
+    *out_to = name;
+    return tag_of(snapshot, label) == NULL && json_object_get(parts, name) != NULL
+               ? plug_text(parts, name)
+               : name;
+}
+
+static int
+check_size(struct step *s, const json_t *snapshot, const char *folder, const char *name)
+{
+    mu_auto_free char *from = mu_xasprintf("%s/%s", folder, name);
+    mu_auto_free char *label = label_of(name), *size = measure(from, &s->restored);
+    const char *saved_size = tag_of(snapshot, label);
+    struct stat st;
+    bool exists = lstat(from, &st) == 0 && S_ISDIR(st.st_mode);
+    return saved_size == NULL || (exists && strcmp(saved_size, size) == 0)
+               ? 0
+               : mu_fail(s->err, MU_E_CORRUPT,
+                         "the backup %.8s lacks files of '%s': name another one with "
+                         "--backup=ID",
+                         plug_get_text(snapshot, SNAPSHOT.id), name);
+}
+
+/* Move the part `name` from the restored `folder` to `path`, which ends with that name.
+ */
+static int take_part(struct step *s,
+                     const json_t *snapshot,
+                     const char *folder,
+                     const char *name,
+                     json_t *path)
+{
+    const char *to, *from = source_of(s, snapshot, name, &to),
+                    *text = json_string_value(path);
+    mu_auto_free char *above = mu_xstrndup(text, (size_t)(strrchr(text, '/') - text));
+    if (from != NULL && strchr(from, '/') == NULL && strchr(to, '/') != NULL) {
+        /* The record of a deploy describes a whole volume. */
+        mu_auto_free char *record = mu_xasprintf("%s/" PLUG_SENT, from);
+        (void)paths_move(folder, record, folder,
+                         ".unused/" PLUG_SENT); /* or it has none */
+    }
+    int rc = from != NULL ? paths_move(folder, from, above, to) : -ENOENT;
+    if (rc < 0) {
+        return rc == -ENOENT ? 0 : fail_at(s, rc, from);
+    }
+    (void)json_object_set(plug_get(s->result, RESULT.directories), name, path);
+    (void)json_object_set_new(plug_get(s->result, RESULT.parts), to, json_string(from));
+    return 0;
+}
+
 /* Restore parts whose paths have one parent. `stage` lies beside them, on their disk. */
 static int restore_beside(struct step *s,
                           const json_t *snapshot,
@@ -368,41 +437,39 @@ static int restore_beside(struct step *s,
                           json_t *parts,
                           const char *stage)
 {
-    const char *name, *id = plug_get_text(snapshot, SNAPSHOT.id);
+    const char *name, *to;
     json_t *path;
+    /* Only a whole part can be compared with its tag. */
+    json_auto_t *needed = json_object();
+    json_object_foreach (parts, name, path) {
+        const char *from = source_of(s, snapshot, name, &to);
+        if (from != NULL) {
+            (void)json_object_setn_new(needed, from, strcspn(from, "/"), json_true());
+        }
+    }
+    if (json_object_size(needed) == 0) {
+        return 0;
+    }
     int rc = repository_run(&s->r, WORDS("restore", "--help"), NULL, s->err);
     bool has_holes =
         strstr(mu_buf_str(&s->r.output), "--sparse") != NULL; /* since 0.15 */
     json_auto_t *options = json_pack("[s*]", has_holes ? "--sparse" : NULL);
     uint64_t bytes = 0;
-    json_object_foreach (parts, name, path) {
+    json_object_foreach (needed, name, path) {
         mu_auto_free char *label = label_of(name);
         bytes += size_of(snapshot, label);
         (void)json_array_append_new(options, include_option(top, name));
     }
     bytes = MIN(bytes, size_of(snapshot, has_holes ? "disk=" : "bytes="));
-    rc = rc < 0 ? rc : fill_stage(s, id, stage, bytes, options);
-    json_object_foreach (rc == 0 ? parts : NULL, name, path) {
-        mu_auto_free char *from = mu_xasprintf("%s/%s/%s", stage, top, name);
-        mu_auto_free char *label = label_of(name), *size = measure(from, &s->restored);
-        const char *saved_size = tag_of(snapshot, label);
-        struct stat st;
-        bool exists = lstat(from, &st) == 0 && S_ISDIR(st.st_mode);
-        if (saved_size != NULL && (!exists || strcmp(saved_size, size) != 0)) {
-            return mu_fail(
-                s->err, MU_E_CORRUPT,
-                "the backup %.8s lacks files of '%s': name another one with --backup=ID",
-                id, name);
-        }
-        /* The folder must be no link, because root moves what lies in it. */
-        mu_auto_free char *folder = mu_xasprintf("%s/%s", stage, top);
-        if (!exists || lstat(folder, &st) < 0 || !S_ISDIR(st.st_mode)) {
-            continue;
-        }
-        if (rename(from, json_string_value(path)) < 0) {
-            return fail_at(s, -errno, json_string_value(path));
-        }
-        (void)json_object_set(plug_get(s->result, RESULT.directories), name, path);
+    rc = rc < 0
+             ? rc
+             : fill_stage(s, plug_get_text(snapshot, SNAPSHOT.id), stage, bytes, options);
+    mu_auto_free char *folder = mu_xasprintf("%s/%s", stage, top);
+    json_object_foreach (needed, name, path) {
+        rc = rc < 0 ? rc : check_size(s, snapshot, folder, name);
+    }
+    json_object_foreach (parts, name, path) {
+        rc = rc < 0 ? rc : take_part(s, snapshot, folder, name, path);
     }
     return rc;
 }
@@ -435,7 +502,10 @@ static int restore(struct step *s, const json_t *snapshot, const char *top, json
     json_object_foreach (rc < 0 ? found : NULL, key, value) {
         (void)plug_tree_remove(AT_FDCWD, json_string_value(value), NULL, NULL);
     }
-    if (rc < 0 || json_object_size(found) > 0) {
+    /* A volume that fits may lack the directory. The leader then keeps the present one.
+     */
+    if (rc < 0 || json_object_size(found) > 0 ||
+        plug_get(s->order, ORDER.parts) != NULL) {
         return rc;
     }
     json_auto_t *sizes = sizes_of_parts(snapshot);
@@ -632,6 +702,13 @@ static int report_dump(struct step *s, const json_t *snapshot)
     const char *expected = plug_get_text(s->order, ORDER.dump);
     bool has_tag = tag_of(snapshot, "depth=") != NULL;
     size_t depth = has_tag ? size_of(snapshot, "depth=") : dump_depth(expected);
+    /* A dump lies at another depth in its new place, and a place inside a volume is
+     * restored like a dump. */
+    void *part = json_object_iter(plug_get(s->result, RESULT.parts));
+    if (part != NULL && (depth > 0 || strchr(json_object_iter_key(part), '/') != NULL)) {
+        size_t from = dump_depth(json_string_value(json_object_iter_value(part)));
+        depth = dump_depth(json_object_iter_key(part)) + MAX(depth, from) - from;
+    }
     mu_auto_free char *found = dump_find(plug_get(s->result, RESULT.directories), depth);
     if (has_tag && depth > 0 && found == NULL) {
         return mu_fail(s->err, MU_E_CORRUPT,
@@ -662,6 +739,7 @@ static int download(struct step *s)
         return MU_E_NOT_FOUND;
     }
     (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(wanted));
+    (void)json_object_set_new(s->result, RESULT.parts.key, json_object());
     rc = restore(s, wanted, "volumes", plug_get(s->order, ORDER.directories));
     /* The tag counts for all volumes. Either host's restic may have changed the links. */
     json_int_t raw_links = (json_int_t)size_of(wanted, "rawlinks=");

@@ -1311,6 +1311,9 @@ export interface SavedInstance {
   path?: string; // What the method `command` saves.
   backups: SavedBackup[]; // Backups, newest first.
   volumes?: string[]; // The `containerPath` of each volume in the newest backup. Only for a Compose project, and absent if unknown.
+  sources?: Record<string, string>; // The name in the Compose file, by `containerPath`, of each volume that the project had at the newest backup.
+  names?: string[]; // The app's volumes, by their names in the Compose file.
+  onlyVolumes?: boolean; // The app is no service, and only owns volumes.
   lacks?: {
     path: string; // Path of the mount.
     message: string; // Why the mount is not backed up.
@@ -1329,6 +1332,8 @@ export interface BackupOperation {
   instance?: string; // Instance ID.
   from?: string; // Source host.
   to?: string; // Destination host.
+  names?: string[]; // The app's volumes, by their names in the Compose file.
+  onlyVolumes?: boolean; // The app is no service, and only owns volumes.
   of?: string; // The other app whose backup is restored.
   state: string; // Current step. The final state is `done` or `failed`.
   note?: string; // Progress message.
@@ -1349,6 +1354,7 @@ export interface BackupList {
     to: string; // Backup target name.
     repository?: string; // Repository in the target.
     backups: SavedBackup[]; // The instance's backups.
+    sources?: Record<string, string>; // The name in the Compose file, by `containerPath`, of each volume that the project had at the newest backup.
     volumes?: string[]; // The `containerPath` of each volume in the newest backup. Only for a Compose project, and absent if unknown.
   }[]; // Backups of instances that no longer exist.
   operations: BackupOperation[]; // Current and recent operations.
@@ -1363,6 +1369,8 @@ export interface BackupOrder {
   force?: boolean; // Continue even if an app that shares the volumes has others on another host, or if a restore leaves a bind mount behind.
   acceptSize?: boolean; // Accept the size of this backup as correct.
   of?: string; // Restore the backup of this other app.
+  parts?: Record<string, string>; // For each volume that the backup has under another name, its place there, as `VOLUME[/PATH]`. If the only key is `VOLUME/PATH`, only that path is replaced.
+  dryRun?: boolean; // Check the request, and start no operation.
   emptyRest?: boolean; // Restore without the present data that the backup does not cover.
 }
 
