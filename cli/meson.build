@@ -264,6 +264,7 @@ cli_sources = files(
     'compose/lists.c',
     'compose/logs.c',
     'compose/maintenance.c',
+    'compose/mounts.c',
     'compose/project.c',
     'compose/removal.c',
     'compose/run.c',
@@ -297,6 +298,7 @@ cli_sources = files(
     'volumes/selection.c',
     'volumes/sources.c',
     'volumes/staging.c',
+    'volumes/titles.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))

@@ -42,7 +42,7 @@ static void add_state(struct cli_table *t, const json_t *row)
         enum cli_colour colour;
     } states[] = {
         {"waiting", "its instance is not running", CLI_YELLOW},
-        {"kept", "kept, because the app was scaled down", CLI_DIM},
+        {"kept", "unused until the app starts or scales up", CLI_DIM},
         {"creating", "is being created", CLI_YELLOW},
     };
     const char *state = cli_text(row, "state");

@@ -18,6 +18,7 @@
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
 #include "cli/volumes/selection.h"
+#include "cli/volumes/titles.h"
 
 /* ---- list ---- */
 
@@ -37,7 +38,7 @@ static void add_state(struct cli_table *t, const json_t *row)
         {"restoring", "from ", "from", CLI_YELLOW},
         {"releasing", "waits for its task or a job's run to stop, or for its host", "",
          CLI_YELLOW},
-        {"kept", "until ", "keptUntil", CLI_PLAIN},
+        {"kept", "old copy, until ", "keptUntil", CLI_PLAIN},
         {"unknown", "no app has it", "", CLI_RED},
         {"other", "of the role ", "role", CLI_PLAIN},
     };
@@ -50,6 +51,10 @@ static void add_state(struct cli_table *t, const json_t *row)
     if (cli_is(row, "state", "waiting") &&
         json_is_true(json_object_get(row, "hostAway"))) {
         cli_table_add(t, CLI_RED, "its host is away");
+        return;
+    }
+    if (json_is_true(json_object_get(row, "current"))) {
+        cli_table_add(t, CLI_GREEN, "current data of a stopped service");
         return;
     }
     struct plug_task_name name;
@@ -65,7 +70,6 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         {.title = "VOLUME"},
         {.title = "APP"},
         {.title = "PATH"},
-        {.title = "NAME"},
         {.title = "USED", .is_right = true},
         {.title = "HOST"},
         {.title = "STATE"},
@@ -78,9 +82,9 @@ static void print_table(struct cli_session *s, const json_t *volumes)
     json_t *row;
     json_array_foreach (volumes, i, row) {
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "id"));
-        cli_table_add(&t, CLI_PLAIN, cli_text(row, "app"));
-        cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
-        cli_table_add(&t, CLI_PLAIN, cli_text(row, "name"));
+        mu_auto_free char *scope = cli_volume_scope(row);
+        cli_table_add(&t, CLI_PLAIN, s->is_verbose ? cli_text(row, "app") : scope);
+        cli_table_add(&t, CLI_PLAIN, cli_volume_name(row));
         cli_table_add(&t, CLI_PLAIN,
                       cli_bytes_usage(json_object_get(row, "used"), NULL).text);
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
@@ -459,7 +463,12 @@ int cli_volume_delete(struct cli_session *s)
         if (!s->wants_json) {
             print_table(s, rows);
         }
-        if (!cli_confirm_if_interactive(s, "Destroy this data for good?")) {
+        bool is_current =
+            json_is_true(json_object_get(json_array_get(rows, 0), "current"));
+        if (!cli_confirm_if_interactive(
+                s, is_current ? "This is the current data, and the service would start "
+                                "empty. Destroy it for good?"
+                              : "Destroy this data for good?")) {
             cli_error(s, "Nothing was deleted.");
             json_decref(rows);
             return CLI_FAILED;

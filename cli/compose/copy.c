@@ -9,8 +9,7 @@
 
 #include "base/alloc.h"
 #include "cli/compose/instances.h"
-#include "cli/connection/addresses.h"
-#include "cli/connection/api.h"
+#include "cli/compose/mounts.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/volumes/ends.h"
@@ -20,9 +19,16 @@
 
 enum { LINKS_MAX = 40, COPY_DEPTH_MAX = 256 };
 
+/* This machine, a running container, or the volumes of a stopped one. */
+struct side {
+    struct cli_end end;
+    const json_t *mounts; /* only of a stopped container */
+    size_t replica;
+};
+
 struct copying {
     struct cli_session *s;
-    struct cli_end from, to;
+    struct side from, to;
     bool keeps_owners;
 };
 
@@ -54,26 +60,64 @@ static const char *path_of_spot(struct cli_end *e, const struct spot *at)
                                : "";
 }
 
-static int enter_folder(struct cli_end *e, const char *folder)
+static const char *whole_path(struct side *side, const struct spot *at)
 {
-    folder = folder[0] != '\0' ? folder : "/";
-    if (e->folder != NULL && strcmp(e->folder, folder) != 0) {
-        (void)cli_end_flush(e);
-    }
-    e->folder = folder;
-    return e->status;
+    return at->name[0] != '\0' ? path_of_spot(&side->end, at) : at->folder;
 }
 
-static int look_at_spot(struct cli_end *e, struct spot *at)
+/* The row of the volume that has the mount's data for this replica, or NULL. */
+static const json_t *volume_of_mount(const struct side *side, const json_t *mount)
 {
+    const json_t *copies = json_object_get(mount, "copies");
+    return json_array_get(copies, json_array_size(copies) > 1 ? side->replica : 0);
+}
+
+/* Turn the end to the spot, and return the spot's path for orders. The end keeps a
+ * failure. */
+static const char *enter_spot(struct side *side, const struct spot *at)
+{
+    struct cli_end *e = &side->end;
+    if (side->mounts == NULL) {
+        const char *folder = at->folder[0] != '\0' ? at->folder : "/";
+        if (e->folder != NULL && strcmp(e->folder, folder) != 0) {
+            (void)cli_end_flush(e);
+        }
+        e->folder = folder;
+        return at->name;
+    }
+    const char *path = whole_path(side, at);
+    const json_t *mount = verb_mount_at(side->mounts, path),
+                 *volume = volume_of_mount(side, mount);
+    if (volume != e->volume) {
+        (void)cli_end_flush(e);
+    }
+    if (volume == NULL) {
+        if (e->status == CLI_DONE) {
+            cli_error(e->s,
+                      "The service is not running, and '%s' is in none of its volumes.",
+                      path[0] != '\0' ? path : "/");
+            e->status = CLI_NOT_FOUND;
+        }
+        return "";
+    }
+    e->volume = volume;
+    const char *rest = path + strlen(cli_text(mount, "target"));
+    return cli_end_join(e, cli_text(mount, "path"), rest + (rest[0] == '/'));
+}
+
+static int look_at_spot(struct side *side, struct spot *at)
+{
+    const char *path = whole_path(side, at);
+    /* A stopped container has only its volumes, and the directories above them. */
+    if (volume_of_mount(side, verb_mount_at(side->mounts, path)) == NULL &&
+        verb_mounts_lie_in(side->mounts, path)) {
+        at->entry = (struct vf_entry){.kind = VF_DIRECTORY, .mode = 0755};
+        return side->end.status;
+    }
     struct cli_entries got = {0};
-    int status = enter_folder(e, at->folder);
-    status =
-        status != CLI_DONE
-            ? status
-            : cli_end_ask(
-                  e, &(struct vf_entry){.kind = VF_STAT, .path = at->name, .size = 1},
-                  &got);
+    const struct vf_entry order = {
+        .kind = VF_STAT, .path = enter_spot(side, at), .size = 1};
+    int status = cli_end_ask(&side->end, &order, &got);
     if (status == CLI_DONE) {
         at->entry = got.v[got.count - 1];
     }
@@ -108,10 +152,12 @@ static const char *begin_local_path(struct cli_end *e, const char *path, struct 
 
 /* Only the last name may be missing. */
 static int
-resolve_spot(struct cli_end *e, const char *path, bool follows, struct spot *at)
+resolve_spot(struct side *side, const char *path, bool follows, struct spot *at)
 {
+    struct cli_end *e = &side->end;
     *at = spot_of_folder(e, "");
-    const char *rest = e->task != NULL ? path : begin_local_path(e, path, at);
+    const char *rest =
+        e->task != NULL || side->mounts != NULL ? path : begin_local_path(e, path, at);
     for (int links = 0; *(rest += strspn(rest, "/")) != '\0';) {
         const char *name = mu_arena_memdup(&e->arena, rest, strcspn(rest, "/"));
         rest += strlen(name);
@@ -123,7 +169,7 @@ resolve_spot(struct cli_end *e, const char *path, bool follows, struct spot *at)
             *at = spot_of_folder(e, at->folder);
         } else if (strcmp(name, ".") != 0) {
             *at = (struct spot){.folder = path_of_spot(e, at), .name = name};
-            if (look_at_spot(e, at) != CLI_DONE) {
+            if (look_at_spot(side, at) != CLI_DONE) {
                 return e->status;
             }
         }
@@ -135,7 +181,7 @@ resolve_spot(struct cli_end *e, const char *path, bool follows, struct spot *at)
     }
     /* After "." or "..", the mode and the owner are not known yet. */
     struct spot inside = {.folder = path_of_spot(e, at), .name = ""};
-    if (at->entry.kind == VF_DIRECTORY && look_at_spot(e, &inside) == CLI_DONE) {
+    if (at->entry.kind == VF_DIRECTORY && look_at_spot(side, &inside) == CLI_DONE) {
         at->entry = inside.entry;
     }
     return e->status;
@@ -148,21 +194,30 @@ copy_spot(struct copying *c, const struct spot *from, struct spot to, int depth)
 static int copy_content(struct copying *c, const char *from, const char *to, int depth)
 {
     struct cli_entries all = {0};
-    int status = enter_folder(&c->from, from);
-    status = status != CLI_DONE ? status : cli_end_list(&c->from, "", &all);
+    const char *listed = enter_spot(&c->from, &(struct spot){.folder = from, .name = ""});
+    int status = cli_end_list(&c->from.end, listed, &all);
     for (size_t i = 0; status == CLI_DONE && i < all.count; i++) {
-        const char *name = all.v[i].path;
-        struct spot target = {.folder = to, .name = name};
+        const char *name =
+            all.v[i].path + strnlen(all.v[i].path, strlen(listed) + (listed[0] != '\0'));
+        struct spot source = {from, name, all.v[i]},
+                    target = {.folder = to, .name = name};
+        const char *path = whole_path(&c->from, &source);
+        const json_t *mount = cli_find(c->from.mounts, "target", path);
+        if (mount != NULL && volume_of_mount(&c->from, mount) == NULL) {
+            cli_hint(c->s, "Warning: '%s' is no volume, and is left out.", path);
+            continue;
+        }
         if (name[0] == '\0' || strchr(name, '/') != NULL || depth == COPY_DEPTH_MAX) {
             cli_error(c->s, "'%s' in %s is not a valid name, or is nested too deeply.",
                       name, from);
             status = CLI_FAILED;
-        } else if (all.v[i].kind == VF_DIRECTORY) {
+        } else if (mount != NULL) {
+            status = look_at_spot(&c->from, &source); /* the list has the mount point */
+        }
+        if (status == CLI_DONE && source.entry.kind == VF_DIRECTORY) {
             status = look_at_spot(&c->to, &target);
         }
-        status = status != CLI_DONE ? status
-                                    : copy_spot(c, &(struct spot){from, name, all.v[i]},
-                                                target, depth + 1);
+        status = status != CLI_DONE ? status : copy_spot(c, &source, target, depth + 1);
     }
     MU_VEC_RELEASE(&all);
     return status;
@@ -174,7 +229,6 @@ static int
 copy_spot(struct copying *c, const struct spot *from, struct spot to, int depth)
 {
     struct vf_entry e = from->entry;
-    e.path = to.name;
     e.uid = c->keeps_owners ? e.uid : geteuid();
     e.gid = c->keeps_owners ? e.gid : getegid();
     if (e.kind != VF_FILE && e.kind != VF_LINK && e.kind != VF_DIRECTORY) {
@@ -182,25 +236,32 @@ copy_spot(struct copying *c, const struct spot *from, struct spot to, int depth)
                  from->name);
         return CLI_DONE;
     }
-    /* An end keeps its failure, so only the last call of each is checked. */
-    (void)enter_folder(&c->to, to.folder);
-    if (e.kind != VF_DIRECTORY) {
-        (void)enter_folder(&c->from, from->folder);
-        return cli_end_copy(&c->from, from->name, &c->to, e);
+    bool is_new = e.kind != VF_DIRECTORY || to.entry.kind != VF_DIRECTORY;
+    const char *path = whole_path(&c->to, &to);
+    const json_t *mount = verb_mount_at(c->to.mounts, path);
+    if (is_new && json_is_true(json_object_get(mount, "readOnly"))) {
+        cli_error(c->s, "'%s' is in a read-only mount.", path);
+        return CLI_FAILED;
     }
-    bool is_new = to.entry.kind != VF_DIRECTORY;
+    /* An end keeps its failure, so only the last call of each is checked. */
+    e.path = is_new ? enter_spot(&c->to, &to) : "";
+    if (e.kind != VF_DIRECTORY) {
+        /* Another service may run with this file mounted. */
+        e.is_in_place = cli_is(mount, "target", path);
+        return cli_end_copy(&c->from.end, enter_spot(&c->from, from), &c->to.end, e);
+    }
     struct vf_entry writable = e;
     writable.mode |= S_IRWXU;
     if (is_new) {
-        (void)cli_end_order(&c->to, &writable);
+        (void)cli_end_order(&c->to.end, &writable);
     }
-    int status = cli_end_flush(&c->to);
+    int status = cli_end_flush(&c->to.end);
     status = status != CLI_DONE ? status
-                                : copy_content(c, path_of_spot(&c->from, from),
-                                               path_of_spot(&c->to, &to), depth);
+                                : copy_content(c, path_of_spot(&c->from.end, from),
+                                               path_of_spot(&c->to.end, &to), depth);
     if (status == CLI_DONE && is_new && writable.mode != e.mode) {
-        (void)enter_folder(&c->to, to.folder);
-        status = cli_end_order(&c->to, &e);
+        (void)enter_spot(&c->to, &to);
+        status = cli_end_order(&c->to.end, &e);
     }
     return status;
 }
@@ -219,11 +280,11 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         return CLI_NOT_FOUND;
     }
     /* "FOLDER/." means its content. */
-    const char *name = last_name_of(mu_arena_strdup(&c->to.arena, source));
+    const char *name = last_name_of(mu_arena_strdup(&c->to.end.arena, source));
     bool is_content = strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || name[0] == '/';
     bool is_folder = from.entry.kind == VF_DIRECTORY;
     if (to.entry.kind == VF_DIRECTORY && !is_content) {
-        to = (struct spot){.folder = path_of_spot(&c->to, &to), .name = name};
+        to = (struct spot){.folder = path_of_spot(&c->to.end, &to), .name = name};
         status = look_at_spot(&c->to, &to);
     } else if (to.entry.kind != VF_DIRECTORY &&
                (is_folder ? !is_absent(&to) : target[strlen(target) - 1] == '/')) {
@@ -237,13 +298,15 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         return CLI_FAILED;
     }
     status = status != CLI_DONE ? status : copy_spot(c, &from, to, 0);
-    return status != CLI_DONE ? status : cli_end_flush(&c->to);
+    return status != CLI_DONE ? status : cli_end_flush(&c->to.end);
 }
 
 /* ---- the verb ---- */
 
 struct copy_wish {
-    const json_t *tasks;
+    const json_t *tasks; /* empty: the service is stopped */
+    const json_t *mounts;
+    size_t count; /* of the tasks, or of the stopped replicas */
     const char *local, *inner;
     bool is_inward, keeps_owners;
 };
@@ -252,20 +315,24 @@ struct copy_wish {
 static int copy_with_tasks(struct verb *v, const struct copy_wish *w)
 {
     int status = CLI_DONE;
-    for (size_t i = 0;
-         status == CLI_DONE && i < (w->is_inward ? json_array_size(w->tasks) : 1); i++) {
-        struct copying c = {v->s, {.s = v->s}, {.s = v->s}, w->keeps_owners};
-        (w->is_inward ? &c.to : &c.from)->task =
-            cli_text(json_array_get(w->tasks, i), "id");
+    for (size_t i = 0; status == CLI_DONE && i < (w->is_inward ? w->count : 1); i++) {
+        struct copying c = {v->s, {.end.s = v->s}, {.end.s = v->s}, w->keeps_owners};
+        struct side *remote = w->is_inward ? &c.to : &c.from;
+        if (json_array_size(w->tasks) > 0) {
+            remote->end.task = cli_text(json_array_get(w->tasks, i), "id");
+        } else {
+            remote->mounts = w->mounts;
+            remote->replica = i;
+        }
         status =
             copy_path(&c, w->is_inward ? w->local : w->inner,
                       w->is_inward ? w->inner : w->local, verb_has(v, VERB_FOLLOW_LINK));
-        if (status == CLI_DONE && c.to.has_lost_owners) {
+        if (status == CLI_DONE && c.to.end.has_lost_owners) {
             cli_hint(v->s,
                      "Warning: Some files have not kept their owners. That needs root.");
         }
-        cli_end_release(&c.from);
-        cli_end_release(&c.to);
+        cli_end_release(&c.from.end);
+        cli_end_release(&c.to.end);
     }
     return status;
 }
@@ -327,31 +394,32 @@ static bool names_service(const char *word)
     return word[0] != '.' && word[0] != '/' && strchr(word, ':') != NULL;
 }
 
-/* Under Docker Compose, the files would last until the container is recreated. */
-static void note_unless_in_volume(struct verb *v, const char *service, const char *inner)
+static int choose_replicas(struct verb *v, const char *service, struct copy_wish *w)
 {
-    size_t i;
-    const char *id;
-    const json_t *volume;
-    if (verb_service_id(v, service, &id) != CLI_DONE) {
-        return;
+    w->count = json_array_size(w->tasks);
+    if (w->count > 0) {
+        return CLI_DONE;
     }
-    mu_auto_free char *encoded = cli_encode_app(id);
-    mu_auto_free char *route = mu_xasprintf("/v2/apps%s", encoded);
-    json_auto_t *response = cli_peek_json(v->s, route);
-    mu_auto_free char *path = mu_xasprintf("/%s", inner + strspn(inner, "/"));
-    const json_t *container =
-        json_object_get(json_object_get(response, "app"), "container");
-    json_array_foreach (json_object_get(container, "volumes"), i, volume) {
-        if (cli_is_below(path, cli_text(volume, "containerPath"))) {
-            return;
-        }
+    size_t count = verb_mounts_replicas(w->mounts),
+           index = cli_count(&v->s->args, VERB_INDEX, 0);
+    if (count == 0) {
+        cli_error(v->s,
+                  "The service '%s' is not running, and has no volume. See 'muster "
+                  "compose ps -a'.",
+                  service);
+        return CLI_NOT_FOUND;
     }
-    cli_hint(
-        v->s,
-        "Note: Files outside the volumes of '%s' are lost when it restarts or stops, "
-        "because each start creates a new container.",
-        service);
+    /* The order of running containers is that of their starts, which volumes do not have.
+     */
+    if (count > 1 && (index > 0 || !w->is_inward)) {
+        cli_error(v->s,
+                  "Each stopped replica of '%s' has its own volumes. Choose one with "
+                  "'muster volume copy --node'.",
+                  service);
+        return CLI_USAGE;
+    }
+    w->count = count;
+    return CLI_DONE;
 }
 
 int verb_copy(struct verb *v)
@@ -365,17 +433,30 @@ int verb_copy(struct verb *v)
                         "colon must begin with a dot.");
         return CLI_USAGE;
     }
-    json_auto_t *tasks = NULL;
+    json_auto_t *tasks = NULL, *mounts = NULL;
     mu_auto_free char *service = mu_xstrndup(remote, (size_t)(colon - remote));
-    int status = verb_running_tasks(v, service, &tasks);
-    const struct copy_wish w = {tasks, local, colon + 1, is_inward,
-                                is_inward || verb_has(v, VERB_ARCHIVE)};
+    int status = verb_running_tasks_if_any(v, service, &tasks);
+    status = status != CLI_DONE ? status : verb_mounts_read(v, service, &mounts);
+    struct copy_wish w = {.tasks = tasks,
+                          .mounts = mounts,
+                          .local = local,
+                          .inner = verb_mounts_translate(v, mounts, colon + 1),
+                          .is_inward = is_inward,
+                          .keeps_owners = is_inward || verb_has(v, VERB_ARCHIVE)};
+    status = status != CLI_DONE ? status : choose_replicas(v, service, &w);
     if (status != CLI_DONE) {
         return status;
     }
     status = strcmp(local, "-") == 0 ? copy_with_archive(v, w) : copy_with_tasks(v, &w);
-    if (status == CLI_DONE && is_inward) {
-        note_unless_in_volume(v, service, w.inner);
+    /* Under Docker Compose, the files would last until the container is recreated. */
+    mu_auto_free char *path = mu_xasprintf("/%s", w.inner + strspn(w.inner, "/"));
+    if (status == CLI_DONE && is_inward && json_array_size(tasks) > 0 &&
+        verb_mount_at(mounts, path) == NULL) {
+        cli_hint(
+            v->s,
+            "Note: Files outside the volumes of '%s' are lost when it restarts or stops, "
+            "because each start creates a new container.",
+            service);
     }
     return status;
 }

@@ -36,7 +36,7 @@ json_t *verb_sorted_tasks(const json_t *app)
     return sorted;
 }
 
-int verb_running_tasks(struct verb *v, const char *service, json_t **out)
+int verb_running_tasks_if_any(struct verb *v, const char *service, json_t **out)
 {
     const char *id = NULL;
     json_auto_t *apps = NULL, *app = NULL;
@@ -57,14 +57,20 @@ int verb_running_tasks(struct verb *v, const char *service, json_t **out)
                 *out, cli_is(task, "role", "holder") ? 0 : json_array_size(*out), task);
         }
     }
-    if (status != CLI_DONE || json_array_size(*out) > 0) {
-        return status;
-    }
-    if (count > 0) {
+    if (status == CLI_DONE && json_array_size(*out) == 0 && count > 0) {
         cli_error(v->s, "The highest --index of '%s' is %d.", service, (int)count);
-    } else {
+        return CLI_NOT_FOUND;
+    }
+    return status;
+}
+
+int verb_running_tasks(struct verb *v, const char *service, json_t **out)
+{
+    int status = verb_running_tasks_if_any(v, service, out);
+    if (status == CLI_DONE && json_array_size(*out) == 0) {
         cli_error(v->s, "The service '%s' is not running. See 'muster compose ps -a'.",
                   service);
+        return CLI_NOT_FOUND;
     }
-    return CLI_NOT_FOUND;
+    return status;
 }

@@ -10,5 +10,7 @@ json_t *verb_sorted_tasks(const json_t *app);
 /* The service's running tasks, or only that of --index. None is an error. The caller owns
  * *out in any case. */
 int verb_running_tasks(struct verb *v, const char *service, json_t **out);
+/* The same, but a service that has no running task is no error. */
+int verb_running_tasks_if_any(struct verb *v, const char *service, json_t **out);
 
 #endif

@@ -340,9 +340,11 @@ const struct cli_command cli_area_compose[] = {
      .most = 2,
      .first = CLI_FILE,
      .rest = CLI_FILE,
-     .summary = "copy files to or from running instances",
+     .summary = "copy files to or from a service",
      .text = "Either the source or the destination is SERVICE:PATH. The other is a local "
-             "path, or - for a tar archive.",
+             "path, or - for a tar archive. PATH is a path in the container, or in a "
+             "relative bind mount as the Compose file has it, such as ./data/app.db. A "
+             "stopped service has only the paths in its volumes.",
      .options = CLI_OPTIONS(VERB_INDEX, VERB_ARCHIVE, VERB_FOLLOW_LINK),
      VERB},
     {.name = "compose config",

@@ -153,11 +153,12 @@ const struct cli_command cli_area_data[] = {
      .arguments = "FROM TO",
      .summary = "copy files to or from a persistent volume",
      .text = "Either the source or the destination is a local path, and the other is "
-             "APP:VOLUME[/PATH]. Owners, modes and links are kept. To copy into a "
+             "PROJECT:VOLUME[/PATH] or APP:VOLUME[/PATH]. VOLUME is a key or a relative "
+             "path of the Compose file. Owners, modes and links are kept. To copy into a "
              "volume, first stop the tasks that use it. To copy from a volume, name a "
              "new or empty directory.\n\n"
              "  muster volume copy --replace ./pgdata shop/db:data\n"
-             "  muster volume copy shop/db:data ./saved",
+             "  muster volume copy shop:./uploads/2027 ./saved",
      .options = CLI_OPTIONS(CLI_REPLACE_CONTENT, CLI_ON_NODE),
      .least = 2,
      .most = 2,

@@ -12,6 +12,7 @@
 #include "cli/output/amounts.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
+#include "cli/volumes/titles.h"
 #include "system/clock.h"
 
 int cli_backups_ask(struct cli_session *s,
@@ -48,12 +49,12 @@ char *cli_operation_text(const struct cli_session *s, const json_t *operation)
     const char *host = cli_text(o, cli_is(o, "kind", "backup") ? "from" : "to");
     const char *place = cli_is(o, "kind", "move") ? " to " : " on ";
     const char *note = runs ? cli_text(o, "note") : "";
+    mu_auto_free char *title = cli_backup_title(s, o);
     return mu_xasprintf(
         "The %s of %s%s%s%s%s%s%s",
-        cli_is(o, "kind", "verify") ? "test restore" : cli_text(o, "kind"),
-        cli_service_name(s, cli_text(o, "app")), host[0] != '\0' ? place : "", host,
-        runs ? ": " : "", runs ? cli_text(o, "state") : "", note[0] != '\0' ? ", " : "",
-        note);
+        cli_is(o, "kind", "verify") ? "test restore" : cli_text(o, "kind"), title,
+        host[0] != '\0' ? place : "", host, runs ? ": " : "",
+        runs ? cli_text(o, "state") : "", note[0] != '\0' ? ", " : "", note);
 }
 
 /* ---- for other commands ---- */
@@ -128,11 +129,11 @@ void cli_backups_add_cell(struct cli_table *t, const json_t *backup)
 static void warn_of_target(struct cli_session *s, const json_t *instance)
 {
     if (json_is_false(json_object_get(instance, "targetExists"))) {
+        mu_auto_free char *title = cli_backup_title(s, instance);
         cli_hint(s,
                  "Warning: %s gets no backups until its target exists: muster backup "
                  "target add %s URL",
-                 cli_service_name(s, cli_text(instance, "app")),
-                 cli_text(instance, "to"));
+                 title, cli_text(instance, "to"));
     }
 }
 
@@ -157,6 +158,7 @@ static void print_saved_instances(struct cli_session *s, const json_t *instances
 {
     static const struct cli_column columns[] = {
         {.title = "APP"},
+        {.title = "VOLUMES"},
         {.title = "HOST"},
         {.title = "TARGET"},
         {.title = "LAST BACKUP"},
@@ -170,8 +172,12 @@ static void print_saved_instances(struct cli_session *s, const json_t *instances
     const json_t *one;
     json_array_foreach (instances, i, one) {
         const json_t *trial = json_object_get(one, "trial");
-        cli_table_addf(&t, CLI_PLAIN, "%s%s", cli_service_name(s, cli_text(one, "app")),
+        mu_auto_free char *scope = cli_volume_scope(one),
+                          *names = cli_joined(json_object_get(one, "names"));
+        cli_table_addf(&t, CLI_PLAIN, "%s%s",
+                       cli_service_name(s, s->is_verbose ? cli_text(one, "app") : scope),
                        idle_mark(one));
+        cli_table_add(&t, CLI_PLAIN, names);
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "host"));
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "to"));
         cli_backups_add_cell(&t, one);
@@ -194,7 +200,7 @@ static void print_snapshots(struct cli_session *s, const json_t *instances)
 {
     static const struct cli_column columns[] = {
         {.title = "BACKUP"}, {.title = "TIME"},       {.title = "SIZE", .is_right = true},
-        {.title = "HOST"},   {.title = "REPOSITORY"},
+        {.title = "HOST"},   {.title = "REPOSITORY"}, {.title = "OF"},
     };
     char size[CLI_AMOUNT_TEXT];
     struct cli_table t;
@@ -211,6 +217,8 @@ static void print_snapshots(struct cli_session *s, const json_t *instances)
                           json_array_size(instances) > 1 ? cli_text(one, "host") : "");
             cli_table_addf(&t, CLI_PLAIN, "%s%s", cli_text(one, "repository"),
                            idle_mark(one));
+            mu_auto_free char *title = cli_backup_title(s, one);
+            cli_table_add(&t, CLI_PLAIN, json_array_size(instances) > 1 ? title : "");
         }
     }
     if (t.cells.count == 0) {
@@ -233,20 +241,23 @@ static void print_backup_reasons(struct cli_session *s, const json_t *one)
     };
     char age[CLI_AMOUNT_TEXT];
     const char *app = cli_text(one, "app"), *host = cli_text(one, "host");
+    mu_auto_free char *title = json_object_get(one, "onlyVolumes") != NULL
+                                   ? cli_backup_title(s, one)
+                                   : mu_xstrdup(app);
     for (size_t i = 0; i < MU_COUNT_OF(reasons); i++) {
         const json_t *attempt = json_object_get(one, reasons[i].attempt);
         const char *reason = cli_text(attempt, reasons[i].member);
         if (reason[0] != '\0') {
-            cli_say(s, "%s on %s: %s %s ago: %s", app, host, reasons[i].text,
+            cli_say(s, "%s on %s: %s %s ago: %s", title, host, reasons[i].text,
                     age_of_backup(attempt, age), reason);
         }
     }
     if (json_object_get(one, "shrunk") != NULL) {
-        cli_say(s, "%s on %s: %s", app, host, cli_text(one, "shrunk"));
+        cli_say(s, "%s on %s: %s", title, host, cli_text(one, "shrunk"));
     }
     const json_t *gaps = json_object_get(one, "lacks");
     for (size_t i = 0; i < json_array_size(gaps); i++) {
-        cli_say(s, "%s on %s: %s", app, host,
+        cli_say(s, "%s on %s: %s", title, host,
                 cli_text(json_array_get(gaps, i), "message"));
     }
     bool is_lost = json_is_true(json_object_get(one, "lost"));

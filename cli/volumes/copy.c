@@ -8,11 +8,11 @@
 #include "apps/local_volume.h"
 #include "base/alloc.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "cli/translate/stores.h"
 #include "cli/volumes/ends.h"
 #include "cli/volumes/selection.h"
 
@@ -29,67 +29,56 @@ static bool names_volume(const char *word)
     return word[0] != '.' && strchr(word, ':') != NULL;
 }
 
-/* The path of a renamed volume is its former key, which may now mean another volume. */
-static bool is_volume_named(const json_t *row, const char *name)
+static bool
+is_wanted_copy(const struct volume_copy *c, const json_t *row, const char *instance)
 {
-    if (json_object_get(row, "name") == NULL) {
-        return cli_is(row, "path", name);
-    }
-    return cli_is(row, "name", name) ||
-           (cli_is(row, "path", name) && cmp_is_derived_name(name));
+    const char *node = cli_value(&c->s->args, CLI_ON_NODE);
+    return cli_is_volume(row, cli_text(row, "app"), cli_text(row, "path")) &&
+           (instance == NULL || cli_is(row, "instance", instance)) &&
+           (node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node));
 }
 
 /* `word` is APP:VOLUME[/PATH]. APP may be an instance. */
 static int choose_volume(struct volume_copy *c,
                          const json_t *rows,
                          const char *word,
-                         char **out_path)
+                         const char **out_path)
 {
-    char *owner = mu_arena_strdup(&c->remote.arena, word), *name = strchr(owner, ':');
-    *name++ = '\0';
-    for (size_t len = strlen(name); len > 0 && name[len - 1] == '/'; len--) {
-        name[len - 1] = '\0';
+    mu_auto_free char *scope = mu_xstrndup(word, strcspn(word, ":"));
+    const json_t *row = scope[0] != '\0' ? cli_find(rows, "instance", scope) : NULL;
+    const char *instance = row != NULL ? scope : NULL;
+    mu_auto_free char *named = mu_xasprintf(
+        "%s%s", row != NULL ? cli_text(row, "app") : scope, word + strlen(scope));
+    CLI_AUTO_SELECTION selection = {0};
+    int status = cli_selection_read(c->s, named, rows, &selection);
+    if (status != CLI_DONE) {
+        return status;
     }
-    *out_path = name + strcspn(name, "/");
-    if (**out_path == '/') {
-        *(*out_path)++ = '\0';
-    }
-    mu_auto_free char *app = cli_app_id(owner);
-    const char *node = cli_value(&c->s->args, CLI_ON_NODE);
     size_t i, count = 0;
-    const json_t *row;
+    bool is_mounted = json_object_size(selection.owners) > 0;
     json_array_foreach (rows, i, row) {
-        const char *id = cli_is(row, "instance", owner) ? cli_text(row, "app") : app;
-        if (cli_is_volume(row, id, cli_text(row, "path")) && is_volume_named(row, name) &&
-            (node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node))) {
+        if (is_wanted_copy(c, row, instance) && cli_selection_has_row(&selection, row) &&
+            cli_is(row, "state", "dropped") != is_mounted) {
             c->remote.volume = row;
             count++;
         }
     }
     if (count == 0) {
-        mu_auto_free char *named = mu_xasprintf("%s:%s", app, name);
-        CLI_AUTO_SELECTION selection = {0};
-        int status = cli_selection_read(c->s, named, rows, &selection);
-        if (status != CLI_DONE) {
-            return status;
-        }
-        json_array_foreach (rows, i, row) {
-            if (cli_volume_is_of_instance(row) &&
-                cli_selection_has_row(&selection, row) &&
-                (node == NULL || cli_is(row, "host", node) ||
-                 cli_is(row, "node", node))) {
-                c->remote.volume = row;
-                count++;
-            }
-        }
+        cli_error(c->s, "%s has no volume '%s'. See 'muster volume list'.", selection.id,
+                  selection.name);
+        return CLI_NOT_FOUND;
     }
-    if (count == 0) {
-        cli_error(c->s, "%s has no volume '%s'. See 'muster volume list'.", app, name);
-    } else if (count > 1) {
-        cli_error(c->s, "Several instances of %s have the volume '%s'.", app, name);
+    if (count > 1) {
+        cli_error(c->s, "Several instances of %s have the volume '%s'.", selection.id,
+                  selection.name);
         cli_hint(c->s, "Add --node, or write an instance's id in the place of the app.");
+        return CLI_USAGE;
     }
-    return count == 1 ? CLI_DONE : count == 0 ? CLI_NOT_FOUND : CLI_USAGE;
+    const char *volume = cli_text(c->remote.volume, "path");
+    mu_auto_free char *path = cli_path_in_volume(volume, selection.name, selection.path);
+    const char *rest = path + strlen(volume);
+    *out_path = mu_arena_strdup(&c->remote.arena, rest + (rest[0] == '/'));
+    return CLI_DONE;
 }
 
 static void say_how_to_stop(const struct volume_copy *c)
@@ -107,8 +96,16 @@ static void say_how_to_stop(const struct volume_copy *c)
             uses |= cli_is(borrow, "app", owner) &&
                     cli_is(borrow, "volume", cli_text(c->remote.volume, "path"));
         }
-        if (uses && cli_integer(app, "instances") > 0) {
-            cli_hint(c->s, "  muster app scale %s 0", cli_text(app, "id"));
+        const char *id = cli_text(app, "id"),
+                   *service = cli_text(cli_description(app), "service");
+        if (!uses || cli_integer(app, "instances") == 0) {
+            continue;
+        }
+        if (service[0] != '\0' && strrchr(id, '/') > id) {
+            cli_hint(c->s, "  muster compose -p %.*s stop %s",
+                     (int)(strrchr(id, '/') - id - 1), id + 1, service);
+        } else {
+            cli_hint(c->s, "  muster app scale %s 0", id);
         }
     }
 }
@@ -246,13 +243,13 @@ int cli_volume_copy(struct cli_session *s)
     if (is_in == names_volume(first) || (c.replaces && !is_in)) {
         cli_error(s, "%s",
                   is_in == names_volume(first)
-                      ? "Name one local path and one APP:VOLUME. A local path with a "
+                      ? "Name one local path and one PROJECT:VOLUME. A local path with a "
                         "colon must begin with a dot."
                       : "--replace is only for a copy into a volume.");
         return CLI_USAGE;
     }
     json_auto_t *answer = NULL;
-    char *inner = NULL;
+    const char *inner = NULL;
     int status = cli_get(s, "/muster/volumes", &answer);
     status = status != CLI_DONE ? status
                                 : choose_volume(&c, json_object_get(answer, "volumes"),

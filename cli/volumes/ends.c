@@ -12,6 +12,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/volumes/titles.h"
 #include "system/clock.h"
 
 /* An agent must carry out one request within a minute, and each file waits for its disk.
@@ -77,8 +78,8 @@ static int post_orders(struct cli_end *e)
         status = CLI_FAILED;
     } else if (status == CLI_DONE && r.status != 200) {
         e->is_in_use = r.status == 423;
-        cli_error(e->s, "%s:%s on %s: %s", cli_text(e->volume, "app"),
-                  cli_text(e->volume, "path"), cli_text(e->volume, "host"),
+        mu_auto_free char *title = cli_volume_title(e->volume);
+        cli_error(e->s, "%s on %s: %s", title, cli_text(e->volume, "host"),
                   cli_text(r.json, "message"));
         status = e->is_in_use ? CLI_CONFLICT : CLI_FAILED;
     }

@@ -18,6 +18,7 @@
 #include "cli/volumes/orders.h"
 #include "cli/volumes/origins.h"
 #include "cli/volumes/sources.h"
+#include "cli/volumes/titles.h"
 
 /* ---- following ---- */
 
@@ -191,10 +192,10 @@ static int back_up_project(struct cli_session *s,
         const char *app = cli_text(row, "app");
         if (cli_volume_is_of_instance(row) && cli_is_below(app, id) &&
             cli_find(instances, "app", app) == NULL) {
+            mu_auto_free char *title = cli_volume_title(row);
             cli_hint(s,
-                     "Warning: The volume %s of %s is not saved, because that app has no "
-                     "field 'backup'.",
-                     cli_text(row, "path"), app);
+                     "Warning: The volume %s is not saved, because it has no 'backup'.",
+                     title);
         }
     }
     json_array_foreach (instances, i, row) {

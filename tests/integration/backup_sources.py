@@ -1,4 +1,4 @@
-"""A restore finds each volume of a Compose project, whichever app owned it at the time of the backup. Run under with-dockerd."""
+"""Commands and restores find each volume of a Compose project by its name in the file, whichever app owns it. Run under with-dockerd."""
 import json
 import sys
 
@@ -144,13 +144,38 @@ def no_part_is_restored_unless_all_fit():
     staging.check("staging")
 
 
+def commands_take_and_show_the_names_of_the_file():
+    shop, here = Project("docs"), HOST.dir / "docs"
+    (here / "site").mkdir(parents=True)
+    (here / "site/index").write_text("code")
+    (here / "site.conf").write_text("first")
+    (here / "note").write_text("note")
+    shop.up(app={**APP, "volumes": ["./docs/site:/srv/site", "./docs/site.conf:/etc/site.conf", "uploads:/srv/site/up", "rows:/rows:ro"]})
+    shop.compose("stop")
+    listed = muster(HOST, "volume", "list", "docs")
+    check("./docs/site " in listed and "docs/volumes" not in listed and "current data" in listed, "the list has the names, and marks the current data", listed)
+    shop.compose("cp", here / "note", "app:/srv/site/up")
+    shop.compose("cp", here / "note", "app:./docs/site/by-name")
+    shop.compose("cp", here / "note", "app:/etc/site.conf")
+    muster(HOST, "volume", "copy", here / "note", "docs:./docs/site/deep/note")
+    for target, why in ("/tmp", "none of its volumes"), ("/rows", "read-only"):
+        check(why in shop.compose("cp", here / "note", f"app:{target}", code=1), f"a stopped service takes no file in {target}")
+    shop.compose("cp", "app:/srv/site", here / "out")
+    muster(HOST, "volume", "copy", "docs/app:./docs/site.conf", here / "out/conf")
+    found = {str(path.relative_to(here / "out")): path.read_text() for path in (here / "out").rglob("*") if path.is_file()}
+    check(found == {"index": "code", **dict.fromkeys(["up/note", "by-name", "deep/note", "conf/site.conf"], "note")}, "the copies cross the volumes", found)
+    said = shop.compose("backup") + shop.compose("backup", "--list")
+    check("docs:./docs/site" in said and " of volumes" not in said, "backups have the names too", said)
+    check("a part of the volume" in muster(HOST, "volume", "restore", "docs:./docs/site/deep", "--backup=latest", code=2), "a restore replaces no more than it was given")
+
+
 def main():
     cluster.use_cheaper_programs()
     with HOST:
         wait(lambda: HOST.ask("GET", "/muster/network")[2].get("is_ready"), "the private network is ready")
         add_target(HOST)
         try:
-            cluster.main(a_volume_that_became_shared, mounts_that_were_narrowed_widened_and_renamed, *cluster.if_long(
+            cluster.main(a_volume_that_became_shared, mounts_that_were_narrowed_widened_and_renamed, commands_take_and_show_the_names_of_the_file, *cluster.if_long(
                 no_part_is_restored_unless_all_fit,
                 a_volume_that_is_no_longer_shared, another_app_with_the_name_of_a_volume_is_no_source, a_cron_job_may_read_the_volume_of_a_dump,
                 a_service_that_has_begun_to_dump_gets_its_volume, two_backups_fill_one_app))

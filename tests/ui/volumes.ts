@@ -122,7 +122,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await until("the data is kept", async () => (await isQuiet(cluster)) && (await volumes(cluster)).some((v) => v.state === "kept"));
     await page.goto(`${cluster.url}/ui/apps/store/db`);
     await page.getByRole("heading", { name: "There is no app" }).waitFor();
-    await row(page, "Kept").getByText(/^until /).waitFor();
+    await row(page, "Kept").getByText(/^An old copy from .*, until /).waitFor();
     await cluster.ask("POST", "/v2/apps", DB);
     await page.getByRole("log").getByText("start 1").waitFor();
     await row(page, "In use").waitFor();
@@ -139,5 +139,10 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await confirm(page, "data", "Destroy");
     await row(page, "Kept").waitFor({ state: "detached" });
     await row(page, "In use").waitFor();
+
+    /* The data of a stopped app is no leftover. */
+    await cluster.ask("PUT", "/v2/apps/store/db?force=true", { instances: 0 });
+    await row(page, "Current data").waitFor();
+    assert.equal(await row(page, "Current data").getByRole("button").count(), 0);
   }],
 ];

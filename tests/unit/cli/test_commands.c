@@ -212,7 +212,7 @@ static void app_show_lists_the_host_and_state_of_volumes(void **state)
                      CLI_DONE);
     assert_non_null(strstr(out, "h1    used by db.1"));
     assert_non_null(strstr(out, "its instance is not running"));
-    assert_non_null(strstr(out, "kept, because the app was scaled down"));
+    assert_non_null(strstr(out, "unused until the app starts or scales up"));
 }
 
 static void app_show_leaves_out_defaults_without_effect(void **state)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
 #include "apps/compose/volumes.h"
 #include "apps/home_keys.h"
 #include "apps/retention.h"
@@ -150,13 +151,21 @@ struct volume_naming {
     struct mu_jw *w;
     const char *path;
     uint32_t kind; /* enum mu_compose_mount_kind */
+    bool is_idle;
 };
 
-static void write_name_in_file(void *arg, const void *row)
+static void write_facts_of_app(void *arg, const void *row)
 {
     struct volume_naming *n = arg;
-    const struct plug_volume_meaning meaning =
-        plug_volume_meaning(((const struct mu_app_row *)row)->app, n->path);
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (plug_only_owns_volumes(app)) {
+        mu_jw_kv_bool(n->w, "onlyVolumes", true);
+    }
+    /* Beside running instances, an idle volume is that of a surplus replica. */
+    if (n->is_idle && app->instances == 0) {
+        mu_jw_kv_bool(n->w, "current", true);
+    }
+    const struct plug_volume_meaning meaning = plug_volume_meaning(app, n->path);
     mu_auto_free char *name =
         meaning.source != NULL ? plug_copy(meaning.source, meaning.source_len) : NULL;
     n->kind = meaning.kind;
@@ -181,9 +190,10 @@ static void write_volume(const struct writer *wr, const struct mst_volume *v)
     plug_kv_optional(w, "app", v->app_id);
     plug_kv_optional(w, "instance", v->app_id != NULL ? v->home_id : NULL);
     mu_jw_kv_string(w, "path", v->path);
-    struct volume_naming naming = {w, v->path, plug_volume_meaning(NULL, v->path).kind};
+    struct volume_naming naming = {w, v->path, plug_volume_meaning(NULL, v->path).kind,
+                                   v->state == MST_IDLE};
     if (v->app_id != NULL) {
-        (void)plug_view(wr->viewer, MU_Q_APPS, v->app_id, write_name_in_file, &naming);
+        (void)plug_view(wr->viewer, MU_Q_APPS, v->app_id, write_facts_of_app, &naming);
     }
     mu_jw_kv_string(w, "kind", plug_compose_kind_words()[naming.kind]);
     mst_write_bytes(w, "size", v->size_milli);

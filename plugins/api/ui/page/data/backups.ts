@@ -1,11 +1,16 @@
 /* Backups of volumes, and the targets that keep them. */
+import { nameOf } from "../text/format";
 import { change } from "./changes";
 import { readAgain } from "./feed";
 import { ask } from "./http";
 import { BACKUPS } from "./store";
-import type { BackupOrder } from "./types";
+import type { BackupOrder, SavedInstance } from "./types";
 
 export const TARGETS = `${BACKUPS}/targets`;
+
+/* A service, or the volumes of an app that only owns volumes. */
+export const savedName = ({ app, names = [], onlyVolumes }: Pick<SavedInstance, "app" | "names" | "onlyVolumes">): string => (onlyVolumes && names.length > 0 ? names.join(", ") : nameOf(app));
+
 /* `id` is an app or a group. */
 export const backupsUrl = (id: string): string => `${BACKUPS}?app=${encodeURIComponent(id)}`;
 

@@ -18,9 +18,10 @@ const WORDS: Record<string, [Tone, string, string]> = {
   creating: ["busy", "Creating", ""],
   restoring: ["busy", "Restoring", ""],
   releasing: ["busy", "Releasing", "Waiting for its host, or for the tasks and job runs that use the volume to exit."],
-  held: ["off", "Shared", "Its app owns the volume so that other apps can mount it."],
+  held: ["off", "Shared", "Services and jobs can mount it."],
   dropped: ["off", "Dropped", "The volume was removed from the app's definition. Roll back to use it again."],
-  idle: ["off", "Idle", "Its app was scaled down."],
+  idle: ["off", "Idle", "Its app was scaled down, and uses this data when it scales up."],
+  current: ["good", "Current data", "Its service is stopped, and starts with this data."],
   kept: ["off", "Kept", ""],
   other: ["off", "Unmanaged", "Created by a framework or an operator."],
   unknown: ["busy", "Unknown", "The masters have no record of it."],
@@ -31,6 +32,9 @@ const FIRST_ROWS = 20;
 /* The name in the Compose file, which commands accept too. */
 const titleOf = (volume: Volume): string => volume.name ?? volume.path;
 
+/* Nobody has chosen an app that only owns volumes, so its project stands in its place. */
+const ownerOf = ({ app = "", onlyVolumes }: Volume): string => (onlyVolumes ? app.slice(0, app.lastIndexOf("/")) || app : app);
+
 interface AskProps {
   volume: Volume;
   onClose: () => void;
@@ -38,8 +42,8 @@ interface AskProps {
 
 function Restore({ volume, onClose }: AskProps) {
   return (
-    <ChangeDialog title={`Restore ${titleOf(volume)} of ${volume.app}?`} verb="Restore" run={() => restoreVolume(volume)} done={`The volume of ${volume.app} is being restored.`} onClose={onClose}>
-      <p>An instance of {volume.app} starts on {volume.host} with this data. If you deleted the app, recreate it first.</p>
+    <ChangeDialog title={`Restore ${titleOf(volume)} of ${ownerOf(volume)}?`} verb="Restore" run={() => restoreVolume(volume)} done={`The volume of ${ownerOf(volume)} is being restored.`} onClose={onClose}>
+      <p>{volume.onlyVolumes ? "Stop the services that mount the volume first. They start" : `An instance of ${volume.app} starts`} on {volume.host} with this data. If you deleted the app, recreate it first.</p>
       <p>If that instance replaces a running one, the replaced instance&apos;s data becomes a kept volume.</p>
     </ChangeDialog>
   );
@@ -48,7 +52,7 @@ function Restore({ volume, onClose }: AskProps) {
 function Destroy({ volume, onClose }: AskProps) {
   const [typed, setTyped] = useState("");
   return (
-    <ChangeDialog title={`Destroy ${titleOf(volume)}${volume.app === undefined ? "" : ` of ${volume.app}`}?`} verb="Destroy" isGrave isReady={typed === titleOf(volume)} run={() => destroyVolume(volume)} done={`${titleOf(volume)} is being destroyed.`} onClose={onClose}>
+    <ChangeDialog title={`Destroy ${titleOf(volume)}${volume.app === undefined ? "" : ` of ${ownerOf(volume)}`}?`} verb="Destroy" isGrave isReady={typed === titleOf(volume)} run={() => destroyVolume(volume)} done={`${titleOf(volume)} is being destroyed.`} onClose={onClose}>
       <p>This destroys the data of this volume on {volume.host} immediately. This cannot be undone.</p>
       <TypeToConfirm name={titleOf(volume)} typed={typed} onChange={setTyped} />
     </ChangeDialog>
@@ -56,12 +60,12 @@ function Destroy({ volume, onClose }: AskProps) {
 }
 
 function State({ volume: v }: { volume: Volume }) {
-  const [tone, word, why] = WORDS[v.state] ?? ["off", v.state, ""];
+  const [tone, word, why] = WORDS[v.current ? "current" : v.state] ?? ["off", v.state, ""];
   return (
     <>
       <Status tone={tone}>{word}</Status>
       <div className="why">
-        {v.task !== undefined ? <Link className="mono" to={toTask(v.task)}>{shortTask(v.task)}</Link> : v.keptUntil !== undefined ? `until ${exactMoment(v.keptUntil)}` : why}
+        {v.task !== undefined ? <Link className="mono" to={toTask(v.task)}>{shortTask(v.task)}</Link> : v.keptUntil !== undefined ? `An old copy${v.keptAt === undefined ? "" : ` from ${exactMoment(v.keptAt)}`}, until ${exactMoment(v.keptUntil)}` : why}
       </div>
     </>
   );
@@ -101,7 +105,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
   /* Without the extension `backups`, the table says nothing about them. */
   const backups = useAnswer<BackupList>(without === "app" ? `${BACKUPS}?app=${encodeURIComponent(volumes[0]?.app ?? "")}` : group === undefined ? BACKUPS : backupsUrl(group)).data;
   const shown = isLong ? volumes : volumes.slice(0, FIRST_ROWS);
-  const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : <Link to={toApp(v.app)}><Named text={v.app} /></Link>);
+  const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : v.onlyVolumes ? (group === undefined ? ownerOf(v) : "shared") : <Link to={toApp(v.app)}><Named text={v.app} /></Link>);
   const host = (v: Volume) => <Link to={toNode(v.node)}>{v.host}</Link>;
   return (
     <div className="card">
@@ -130,7 +134,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
                     {backups && v.instance !== undefined && v.state !== "kept" && v.state !== "releasing" && <Backup volume={v} all={backups} />}
                   </div>
                   {v.state === "kept" && v.app !== undefined && <For least="deployer"><button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button></For>}
-                  {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <For least="deployer"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
+                  {(v.state === "kept" || (v.state === "idle" && !v.current) || v.state === "dropped") && <For least="deployer"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
                 </div>
               </td>
               {without !== "app" && <td className="wide">{app(v)}</td>}

@@ -1,6 +1,6 @@
 /* The backups of an app or a project, and the buttons that make, prove and restore them. */
 import { useState } from "react";
-import { backupsUrl, orderOperation } from "../../data/backups";
+import { backupsUrl, orderOperation, savedName } from "../../data/backups";
 import { useRole } from "../../data/people";
 import { useAnswer, useBrisk } from "../../data/store";
 import type { BackupList, SavedInstance, Volume } from "../../data/types";
@@ -40,7 +40,7 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
   const operations = all.operations.filter((o) => o.app === app && (rows.find((one) => one.instance === o.instance) ?? rows[0]) === saved);
   const [isLong, setLong] = useState(false);
   const { dialog, open, close } = useDialog();
-  const name = saved.idle ? `${nameOf(app)} (idle volume)` : nameOf(app);
+  const name = saved.idle ? `${savedName(saved)} (idle volume)` : savedName(saved);
   const newest = operations.find(isRunning) ?? [...operations].sort((a, b) => (a.ended ?? "").localeCompare(b.ended ?? "")).pop();
   const ask = (kind: "backup" | "verify", verb: string, text: string, backup?: string) => open(
     <ChangeDialog title={`Start a ${NOUNS[kind]} of ${name}?`} verb={verb} run={() => orderOperation({ kind, app, instance, backup })} done={`The ${NOUNS[kind]} of ${name} has started.`} onClose={close}><p>{text}</p></ChangeDialog>,
@@ -88,6 +88,10 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
     return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "Backups are not enabled. The masters run with --no-backups." : error.message}</p>;
   }
   const unsaved = [...owners].filter((app) => !data.instances.some((one) => one.app === app));
+  const unsavedName = (app: string) => {
+    const own = volumes.filter((v) => v.app === app && v.state !== "kept" && !isPin(v));
+    return savedName({ app, names: own.map((v) => v.name ?? v.path), onlyVolumes: own[0]?.onlyVolumes });
+  };
   const former = data.former?.filter((one) => one.backups.length > 0) ?? [];
   if (data.instances.length + unsaved.length + former.length === 0) return null;
   return (
@@ -96,8 +100,8 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
         {data.instances.map((one) => !one.standby && <Saved key={one.instance} saved={one} all={data} />)}
         {unsaved.map((app) => (
           <li key={app}>
-            <div className="grow"><span className="name">{nameOf(app)}</span><div className="why">Not backed up. The only copy of the data is on its host.</div></div>
-            <For least="deployer" group={app}><button type="button" aria-label={`Set up backups of ${nameOf(app)}`} onClick={() => open(<SetUpBackups app={app} onClose={close} />)}>Set up backups</button></For>
+            <div className="grow"><span className="name">{unsavedName(app)}</span><div className="why">Not backed up. The only copy of the data is on its host.</div></div>
+            <For least="deployer" group={app}><button type="button" aria-label={`Set up backups of ${unsavedName(app)}`} onClick={() => open(<SetUpBackups app={app} name={unsavedName(app)} onClose={close} />)}>Set up backups</button></For>
           </li>
         ))}
         {former.map(({ app, to, backups }, n) => (
