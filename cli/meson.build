@@ -284,6 +284,7 @@ cli_sources = files(
     'volumes/backups.c',
     'volumes/committed.c',
     'volumes/copy.c',
+    'volumes/downloads.c',
     'volumes/ends.c',
     'volumes/folder_plan.c',
     'volumes/folder_report.c',

@@ -50,6 +50,8 @@ static const struct {
      "With status=STATE, list only the instances in that state."},
     {"compose ls", VERB_FILTER,
      "With name=TEXT, list only the projects with TEXT in their name."},
+    {"volume copy", CLI_FROM_BACKUP,
+     "Copy from this backup. 'muster volume backups APP' lists the ids."},
     {"compose restore", CLI_FROM_BACKUP,
      "The backup to restore. 'muster compose backup --list' shows the ids."},
     {"compose restore", CLI_FORCE_MOVE, FORCED_RESTORE_HELP},

@@ -158,8 +158,9 @@ const struct cli_command cli_area_data[] = {
              "volume, first stop the tasks that use it. To copy from a volume, name a "
              "new or empty directory.\n\n"
              "  muster volume copy --replace ./pgdata shop/db:data\n"
-             "  muster volume copy shop:./uploads/2027 ./saved",
-     .options = CLI_OPTIONS(CLI_REPLACE_CONTENT, CLI_ON_NODE),
+             "  muster volume copy shop:./uploads/2027 ./saved\n"
+             "  muster volume copy --backup=latest shop:./uploads/logo.png ./saved",
+     .options = CLI_OPTIONS(CLI_REPLACE_CONTENT, CLI_ON_NODE, CLI_FROM_BACKUP),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,

@@ -13,6 +13,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "cli/volumes/downloads.h"
 #include "cli/volumes/ends.h"
 #include "cli/volumes/selection.h"
 
@@ -204,14 +205,20 @@ static int copy_files(struct volume_copy *c)
     return status;
 }
 
+static int make_destination(struct cli_session *s, const char *word)
+{
+    if (mkdir(word, 0700) < 0 && (errno != EEXIST || !plug_is_empty_directory(word))) {
+        cli_error(s, "'%s' must be a new or empty directory, in a directory that exists.",
+                  word);
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
+}
+
 static int open_local(struct volume_copy *c, const char *word, const char *inner)
 {
     bool is_source = c->from == &c->local;
-    if (!is_source && mkdir(word, 0700) < 0 &&
-        (errno != EEXIST || !plug_is_empty_directory(word))) {
-        cli_error(c->s,
-                  "'%s' must be a new or empty directory, in a directory that exists.",
-                  word);
+    if (!is_source && make_destination(c->s, word) != CLI_DONE) {
         return CLI_FAILED;
     }
     struct stat st;
@@ -248,12 +255,25 @@ int cli_volume_copy(struct cli_session *s)
                       : "--replace is only for a copy into a volume.");
         return CLI_USAGE;
     }
+    bool reads_backup = cli_has(&s->args, CLI_FROM_BACKUP);
+    if (reads_backup && (is_in || cli_has(&s->args, CLI_ON_NODE))) {
+        cli_error(
+            s,
+            "--backup copies from a backup to a local directory, and takes no --node.");
+        return CLI_USAGE;
+    }
     json_auto_t *answer = NULL;
     const char *inner = NULL;
     int status = cli_get(s, "/muster/volumes", &answer);
-    status = status != CLI_DONE ? status
-                                : choose_volume(&c, json_object_get(answer, "volumes"),
-                                                is_in ? second : first, &inner);
+    const json_t *rows = json_object_get(answer, "volumes");
+    if (status == CLI_DONE && reads_backup) {
+        /* A download can take long, so a wrong destination must fail first. */
+        status = make_destination(s, second);
+        status = status != CLI_DONE ? status
+                                    : cli_download_open(&c.remote, rows, first, &inner);
+    } else if (status == CLI_DONE) {
+        status = choose_volume(&c, rows, is_in ? second : first, &inner);
+    }
     status = status != CLI_DONE ? status : open_local(&c, is_in ? first : second, inner);
     if (status == CLI_DONE && !is_in) {
         /* A copy out is allowed while the volume is used, so this only warns. */
@@ -268,6 +288,7 @@ int cli_volume_copy(struct cli_session *s)
                  is_in ? "on the agent" : "on this machine");
     }
     MU_VEC_RELEASE(&c.all);
+    cli_download_close(&c.remote);
     cli_end_release(&c.local);
     cli_end_release(&c.remote);
     return status;

@@ -32,6 +32,9 @@ void cli_end_release(struct cli_end *e)
 
 static char *route_of_end(const struct cli_end *e)
 {
+    if (e->download != NULL) {
+        return mu_xasprintf("%s/files", e->download);
+    }
     mu_auto_free char *id =
         cli_encode(e->task != NULL ? e->task : cli_text(e->volume, "id"));
     if (e->task != NULL) {
@@ -67,7 +70,7 @@ static int post_orders(struct cli_end *e)
                  cli_text(r.json, "message"));
         e->must_be_idle = e->only_warns = false;
         status = post_orders(e);
-    } else if (status == CLI_DONE && e->task != NULL && r.status != 200) {
+    } else if (status == CLI_DONE && e->volume == NULL && r.status != 200) {
         status = cli_reply_explain(e->s, &r);
     } else if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(e->s, "The master or the agent on %s lacks 'muster' in --api.",

@@ -26,6 +26,7 @@ struct cli_end {
     struct cli_session *s; /* NULL: a local end keeps its error in `err` */
     const char *folder;    /* NULL: the end is a volume */
     const json_t *volume;  /* a row of /muster/volumes */
+    const char *download;  /* if it is not NULL, the end is this route (downloads.h) */
     const char *task; /* if it is not NULL, `folder` is in the container of this task */
     int64_t stage; /* if it is not 0, the end is this stage of the volume (staging.h) */
     bool must_be_idle; /* no task may use the volume */

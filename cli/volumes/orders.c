@@ -11,6 +11,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "cli/volumes/sources.h"
 
 struct order_plan {
     struct cli_session *s;
@@ -178,21 +179,15 @@ static int plan_moves(const struct order_plan *p)
 
 /* ---- backups and restores ---- */
 
-/* Either id may be the short form of the other. */
 static bool has_backup_id(const json_t *instances, const char *owner, const char *wanted)
 {
-    size_t i, k;
-    const json_t *one, *backup;
+    size_t i;
+    const json_t *one;
+    bool has = false;
     json_array_foreach (instances, i, one) {
-        json_array_foreach (json_object_get(one, "backups"), k, backup) {
-            const char *id = cli_text(backup, "id");
-            if (cli_is(one, "app", owner) &&
-                strncmp(id, wanted, strnlen(id, strlen(wanted))) == 0) {
-                return true;
-            }
-        }
+        has |= cli_is(one, "app", owner) && cli_sources_has_backup(one, wanted);
     }
-    return false;
+    return has;
 }
 
 /* The id of a backup belongs to one owner. The leader may not list an old backup. */

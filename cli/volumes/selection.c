@@ -195,6 +195,9 @@ int cli_selection_check_whole(struct cli_session *s,
     cli_error(s,
               "'%s' is a part of the volume '%s', and a restore replaces a whole volume.",
               selection->path, selection->name);
+    cli_hint(
+        s, "To get only these files: muster volume copy --backup=latest %s:%s DIRECTORY",
+        selection->id + 1, selection->path);
     return CLI_USAGE;
 }
 

@@ -354,6 +354,101 @@ void cli_sources_adapt(const struct cli_sources *sources, json_t *order, json_t 
     }
 }
 
+/* ---- single files ---- */
+
+bool cli_sources_has_backup(const json_t *row, const char *wanted)
+{
+    size_t i;
+    const json_t *backup;
+    bool has = false;
+    json_array_foreach (json_object_get(row, "backups"), i, backup) {
+        const char *id = cli_text(backup, "id");
+        has |= strncmp(id, wanted, strnlen(id, strlen(wanted))) == 0;
+    }
+    return has;
+}
+
+static json_t *request_path(const char *app, const char *path, const char *backup)
+{
+    return json_pack("{ssssss}", "app", app, "path", path, "backup", backup);
+}
+
+/* Search the backups of the selected project or app by the names of their volumes. */
+static json_t *find_path_by_name(const struct cli_sources *sources,
+                                 const json_t *saved,
+                                 const char *backup)
+{
+    size_t i, longest = 0;
+    const json_t *row;
+    json_t *request = NULL;
+    json_array_foreach (saved, i, row) {
+        for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
+            const char *name = saved_name(sources, row, saved_volume(row, k));
+            mu_auto_free char *path =
+                cli_path_in_volume(saved_volume(row, k), name, sources->selection->path);
+            if (path != NULL && strlen(name) >= longest) {
+                longest = strlen(name);
+                json_decref(request);
+                request = request_path(cli_text(row, "app"), path, backup);
+            }
+        }
+    }
+    return request;
+}
+
+/* The rows of the project that have this backup, oldest first. */
+static json_t *
+list_with_backup(const json_t *backups, const char *project, const char *backup)
+{
+    size_t i;
+    const char *list;
+    json_t *rows, *row;
+    json_auto_t *chosen = json_pack("{s[]s[]}", "instances", "former");
+    json_object_foreach (chosen, list, rows) {
+        json_array_foreach (json_object_get(backups, list), i, row) {
+            if (strcmp(backup, "latest") == 0 || cli_sources_has_backup(row, backup)) {
+                (void)json_array_append(rows, row);
+            }
+        }
+    }
+    return list_saved(chosen, project);
+}
+
+json_t *cli_sources_find_path(const struct cli_sources *sources, const char *backup)
+{
+    const struct cli_selection *selection = sources->selection;
+    bool is_app = cli_find(selection->apps, "id", selection->id) != NULL ||
+                  cli_find(json_object_get(sources->backups, "former"), "app",
+                           selection->id) != NULL;
+    mu_auto_free char *project =
+        is_app ? project_of(selection->id) : mu_xstrdup(selection->id);
+    json_auto_t *saved = list_with_backup(sources->backups, project, backup);
+    void *first = json_object_iter(selection->owners);
+    if (first == NULL) {
+        /* The volume is gone. Only the backups of a Compose project list their volumes.
+         */
+        const json_t *own = cli_find(saved, "app", selection->id);
+        return own != NULL && saved_volume(own, 0) == NULL
+                   ? request_path(selection->id, selection->path, backup)
+                   : find_path_by_name(sources, saved, backup);
+    }
+    const char *owner = json_object_iter_key(first);
+    const char *volume =
+        json_object_iter_key(json_object_iter(json_object_iter_value(first)));
+    mu_auto_free char *path =
+        cli_path_in_volume(volume, selection->name, selection->path);
+    const json_t *app = cli_find(selection->apps, "id", owner),
+                 *row = find_saved(saved, volume);
+    /* Other apps can have different volumes of one name. */
+    if (!cli_has_private_form(app) && !cli_is_volume_owner(app)) {
+        return request_path(owner, path, backup);
+    }
+    json_t *request = row != NULL ? request_path(cli_text(row, "app"), path, backup)
+                                  : find_path_by_name(sources, saved, backup);
+    /* An older backup may have volumes that the latest one lacks. */
+    return request != NULL ? request : request_path(owner, path, backup);
+}
+
 /* ---- checks ---- */
 
 /* Does a volume of the backup have a place in the project of `member`? */

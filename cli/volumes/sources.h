@@ -25,6 +25,12 @@ bool cli_sources_is_dumped(const json_t *app);
 bool cli_sources_split(const struct cli_sources *sources, json_t *order, json_t *out);
 /* The same for an order that keeps its own backup. It appends at least one order. */
 void cli_sources_adapt(const struct cli_sources *sources, json_t *order, json_t *out);
+/* Does a row of GET /muster/backups list this backup? Either id may be the short form of
+ * the other. */
+bool cli_sources_has_backup(const json_t *row, const char *wanted);
+/* The body for POST /muster/backups/downloads that fetches the selection's path from this
+ * backup, or NULL. The caller owns it. */
+json_t *cli_sources_find_path(const struct cli_sources *sources, const char *backup);
 /* Whether each volume of that app's latest backup has a place. Needs `project`. */
 bool cli_sources_can_place(const struct cli_sources *sources,
                            const json_t *orders,

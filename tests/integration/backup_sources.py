@@ -128,6 +128,8 @@ def mounts_that_were_narrowed_widened_and_renamed():
     shop.compose("exec", "app", "sh", "-ec", f"for f in {' '.join(files)}; do echo $f >$f; done")
     shop.compose("backup")
     shop.compose("down", "--remove-project")
+    muster(HOST, "volume", "copy", "--backup=latest", "press:./wide/media", HOST.dir / "media")
+    check((HOST.dir / "media/f").read_text() == "/wide/media/f\n", "a directory comes from the backup of a deleted project")
     staging.up(app=app)
     said = muster(HOST, "volume", "restore", shop.name, staging.name, "--backup=latest")
     HOST.wait_running(f"{staging.name}/app", 1)
@@ -166,6 +168,11 @@ def commands_take_and_show_the_names_of_the_file():
     check(found == {"index": "code", **dict.fromkeys(["up/note", "by-name", "deep/note", "conf/site.conf"], "note")}, "the copies cross the volumes", found)
     said = shop.compose("backup") + shop.compose("backup", "--list")
     check("docs:./docs/site" in said and " of volumes" not in said, "backups have the names too", said)
+    shop.compose("cp", here / "site/index", "app:/srv/site/deep/note")
+    muster(HOST, "volume", "copy", "--backup=latest", "docs:./docs/site/deep/note", here / "saved")
+    check([(path.name, path.read_text()) for path in (here / "saved").iterdir()] == [("note", "note")], "one file comes from the backup")
+    muster(HOST, "volume", "copy", "--backup=latest", "docs:uploads/absent", here / "none", code=1)
+    wait(lambda: not [path for path in cluster.files_below(HOST.dir) if "volume-work" in path.parts], "the host keeps no files of a download")
     check("a part of the volume" in muster(HOST, "volume", "restore", "docs:./docs/site/deep", "--backup=latest", code=2), "a restore replaces no more than it was given")
 
 

@@ -200,6 +200,8 @@ POST /muster/volumes/{id}/replace /muster/volumes/$volume/replace =400
 DELETE /muster/volumes/{id} /muster/volumes/$volume =409
 POST /muster/backups/operations <backup =409
 DELETE /muster/backups/operations/{id} =404
+GET,DELETE /muster/backups/downloads/{id} =404
+POST /muster/backups/downloads/{id}/files =404
 """, "operator": """
 GET,POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/exec?arg=id =405,426
 GET /muster/nodes/{id}/agent/{rest...} /muster/nodes/%node/agent/muster/tasks/$task/exec?arg=id =426
@@ -207,6 +209,7 @@ GET /muster/tasks/{task}/{rest...} /muster/tasks/$task/enter?arg=id&user=0 =426
 POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/copy?folder=/ =200,400,409
 GET,POST /ui/exec/{task} ~ =200,204,400,426
 POST /muster/backups/operations <restore =409
+POST /muster/backups/downloads <download =404
 """, "admin": """
 GET /muster/nodes/{id}/agent/state /muster/nodes/%node/agent/state
 GET /muster/nodes/{id}/agent/muster/own-plugins /muster/nodes/%node/agent/muster/own-plugins

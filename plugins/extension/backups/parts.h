@@ -14,6 +14,9 @@
 #include "shapes.h"
 
 #define BK_PATH "/muster/backups"
+#define BK_EXTRACTS_PATH "/muster/volume-extracts"
+/* The directory of a scratch that has the result of the step `extract`. */
+#define BK_EXTRACTED "extracted"
 
 struct bk_env {
     const struct mu_host *host;

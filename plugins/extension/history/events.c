@@ -211,6 +211,8 @@ static const struct wording {
     {"POST", "/muster/backups/operations", "Work on volumes", " was asked for", OF_DATA},
     {"DELETE", "/muster/backups/operations/*", "The backup, restore or move ",
      " was cancelled", OF_CLUSTER},
+    {"POST", "/muster/backups/downloads", "Files of a backup", " were fetched",
+     OF_CLUSTER},
     {"POST", "/muster/backups/recovery", "A backup of the cluster", " was fetched",
      OF_CLUSTER},
     {"POST", "/muster/backup", "A backup of the cluster", " was restored", OF_CLUSTER},
@@ -259,6 +261,7 @@ static const struct wording {
     {.method = "*", .path = "/@(v0/scheduled-jobs|ui/|muster/jobs|muster/images/)*"},
     {.method = "*", .path = "/muster/@(apply|turns|folders|image-facts|network/check)"},
     {.method = "*", .path = "/muster/releases*"},
+    {.method = "*", .path = "/muster/backups/downloads/*"},
     {.method = "*", .path = "/muster/@(approvals|users|tokens|people/|projects)*"},
     {.method = "@(GET|OPTIONS)", .path = "*"},
 };

@@ -17,6 +17,7 @@ struct bk_agent {
     struct bk_work *works;
     json_t *frozen; /* container id -> end of its last freeze; INT64_MAX during one */
     bool is_stopping;
+    bool is_reading; /* for a request of extracts.h */
 };
 
 /* What the steps of one work leave for each other. */

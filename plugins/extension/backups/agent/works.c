@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 
+#include "agent/extracts.h"
 #include "agent/steps.h"
 #include "kit/alloc.h"
 #include "kit/hops.h"
@@ -191,6 +192,25 @@ on_step_request(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     settle_work(w);
 }
 
+static void on_extract_request(void *arg,
+                               struct mu_http_exchange *x,
+                               const struct mu_http_request *req)
+{
+    struct bk_env *env = arg;
+    struct bk_work *w = find_work(env->agent, req->params[0]);
+    /* Only the leader knows the app of the files, and checks the user's permissions. */
+    if (strncmp(req->peer, OWN_MASTER, strlen(OWN_MASTER)) != 0) {
+        bk_refuse(env, x, 403, "Ask a master. Use 'muster volume copy --backup'.");
+    } else if (w == NULL || w->step != NULL || strcmp(w->step_name, "extract") != 0) {
+        bk_refuse(env, x, 409,
+                  "The agent does not have the files. It may have restarted.");
+    } else {
+        mu_auto_free char *directory = mu_xasprintf("%s/" BK_EXTRACTED, w->scratch.dir);
+        bk_extract_serve(env, x, directory);
+        settle_work(w); /* the time until the removal starts again */
+    }
+}
+
 static const char *header_text(const struct mu_http_request *req, const char *name)
 {
     const char *value = mu_http_header_get(req->headers, req->header_count, name);
@@ -302,6 +322,8 @@ static int start_works(struct bk_env *env, struct mu_error *err)
     static const struct plug_route rows[] = {
         {"POST", "/muster/volume-steps", MU_ACTION_CHANGE, PLUG_AT_AGENT,
          on_step_request},
+        {"POST", BK_EXTRACTS_PATH "/{work}", MU_ACTION_CHANGE_APPS, PLUG_AT_AGENT,
+         on_extract_request},
         /* Agents do not know each other's passwords. The ticket lets a peer in. */
         {"GET", BK_TUNNEL_PATH, MU_ACTION_OPEN, PLUG_AT_AGENT, on_peer_request},
     };

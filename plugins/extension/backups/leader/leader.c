@@ -3,6 +3,7 @@
 
 #include "cron/cron.h"
 #include "kit/alloc.h"
+#include "leader/downloads.h"
 #include "leader/operations.h"
 #include "leader/routes.h"
 #include "leader/schedule.h"
@@ -16,7 +17,8 @@ static int start_leader(struct bk_env *env, struct mu_error *err)
     l->ended = json_array();
     l->zones = cron_zones_create(NULL);
     mu_list_init(&l->operations);
-    return bk_operation_routes_add(env, err);
+    int rc = bk_operation_routes_add(env, err);
+    return rc < 0 ? rc : bk_download_routes_add(env, err);
 }
 
 static void load_leader(struct bk_env *env, bool is_restored)
@@ -59,6 +61,7 @@ static void lose_leader(struct bk_env *env)
         env->host->gauge_set(env->host, gauges[i], 0);
     }
     bk_operations_drop(env);
+    bk_downloads_drop(env);
     json_object_clear(env->leader->ledgers);
     env->host->timer_cancel(env->host, mu_steal(&env->leader->schedule_timer));
 }

@@ -17,6 +17,7 @@
 #define BACKUPS_LEADER_RECORDS_H
 
 #include "base/list.h"
+#include "kit/relay.h"
 #include "leader/cluster.h"
 
 #define BK_LEDGERS "ledger/"
@@ -31,6 +32,8 @@ struct bk_leader {
     json_t *ended; /* records of operations, oldest first */
     struct mu_timer *step_timer, *schedule_timer;
     struct cron_zones *zones;
+    struct bk_download *downloads;
+    struct plug_relays relays; /* of the downloads */
 };
 
 /* Write the record under the prefix and its `id`. Without cb, a failure is only logged.

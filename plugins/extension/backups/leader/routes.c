@@ -722,6 +722,20 @@ static bool may_take_origin(const struct call *c, json_t *wish)
     return may_order(c, wish, origin.app);
 }
 
+bool bk_may_read_backups(struct bk_env *env,
+                         struct mu_http_exchange *x,
+                         const char *principal,
+                         const char *app)
+{
+    const struct call c = {env, x, .principal = principal};
+    if (!is_allowed(&c, MU_ACTION_VIEW_APPS, app)) {
+        bk_refuse(env, x, 403, "You may not see %.1024s.", app);
+        return false;
+    }
+    json_auto_t *wish = json_pack("{s:s}", WISH.kind.key, "restore");
+    return may_order(&c, wish, app);
+}
+
 static void
 on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {

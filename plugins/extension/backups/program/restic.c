@@ -1,5 +1,5 @@
-/* See restic.h. Agents order upload, forget and download. The leader orders check, save
- * and recover, for the repository `cluster`.
+/* See restic.h. Agents order upload, forget, download and extract. The leader orders
+ * check, save and recover, for the repository `cluster`.
  *
  * A snapshot has one folder with *parts*: volumes/NAME, or muster/state and
  * muster/pushed_images. Its tags have the size of each part. restic also writes a
@@ -727,20 +727,25 @@ static int report_dump(struct step *s, const json_t *snapshot)
 }
 
 /* The backups of another cluster count only while this one has made none. */
-static int download(struct step *s)
+static const json_t *find_for_agent(struct step *s)
 {
     int rc = list_for_restore(s, wants_latest(s));
     const char *origin =
         latest_of(s, s->r.origin) != NULL
             ? s->r.origin
             : plug_get_text(json_array_get(s->snapshots, 0), SNAPSHOT.hostname);
-    const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
+    return rc < 0 ? NULL : find_wanted(s, origin);
+}
+
+static int download(struct step *s)
+{
+    const json_t *wanted = find_for_agent(s);
     if (wanted == NULL) {
         return MU_E_NOT_FOUND;
     }
     (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(wanted));
     (void)json_object_set_new(s->result, RESULT.parts.key, json_object());
-    rc = restore(s, wanted, "volumes", plug_get(s->order, ORDER.directories));
+    int rc = restore(s, wanted, "volumes", plug_get(s->order, ORDER.directories));
     /* The tag counts for all volumes. Either host's restic may have changed the links. */
     json_int_t raw_links = (json_int_t)size_of(wanted, "rawlinks=");
     if (s->restored.raw_links < raw_links &&
@@ -749,6 +754,45 @@ static int download(struct step *s)
         warn_of_links(s, raw_links);
     }
     return rc < 0 ? rc : report_dump(s, wanted);
+}
+
+/* Restore only the order's `path`, which is VOLUME[/PATH]. BK_EXTRACTED stands for the
+ * volume. */
+static int extract(struct step *s)
+{
+    const char *path = plug_get_text(s->order, ORDER.path);
+    if (!paths_is_plain(path)) {
+        return mu_fail(s->err, MU_E_INVALID, "the path has an empty name, '.' or '..'");
+    }
+    const json_t *wanted = find_for_agent(s);
+    if (wanted == NULL) {
+        return MU_E_NOT_FOUND;
+    }
+    const char *id = plug_get_text(wanted, SNAPSHOT.id),
+               *short_id = plug_get_text(wanted, SNAPSHOT.short_id);
+    mu_auto_free char *volume = mu_xstrndup(path, strcspn(path, "/"));
+    mu_auto_free char *stage = mu_xasprintf("%s/stage", s->r.dir),
+                      *folder = mu_xasprintf("%s/volumes", stage);
+    json_auto_t *options = json_pack("[o]", include_option("volumes", path));
+    /* The size is not known, and only the run with a cache stops before the disk is full.
+     */
+    int rc = repository_run_cached(
+        &s->r,
+        WORDS("restore", "--quiet", "--no-lock", "--verify", "--target", stage, id),
+        options, s->err);
+    if (rc == 0 && strcmp(volume, path) == 0) {
+        rc = check_size(s, wanted, folder, volume);
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    rc = paths_move(folder, volume, s->r.dir, BK_EXTRACTED);
+    plug_set(s->result, RESULT.snapshot, json_string(short_id));
+    if (rc == -ENOENT) {
+        return mu_fail(s->err, MU_E_NOT_FOUND,
+                       "the backup %s has no such file or directory", short_id);
+    }
+    return rc < 0 ? fail_at(s, rc, volume) : 0;
 }
 
 /* ---- the steps of the leader ---- */
@@ -874,8 +918,9 @@ int restic_step(const json_t *order, json_t *result, struct mu_error *err)
         int (*run)(struct step *s);
         bool is_first_contact;
     } steps[] = {{"upload", upload, false},     {"forget", forget, false},
-                 {"download", download, false}, {"check", check, true},
-                 {"save", save, false},         {"recover", recover, true}};
+                 {"download", download, false}, {"extract", extract, false},
+                 {"check", check, true},        {"save", save, false},
+                 {"recover", recover, true}};
     for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
         if (strcmp(steps[i].name, plug_get_text(order, ORDER.step)) != 0) {
             continue;

@@ -1376,6 +1376,16 @@ export interface BackupOrder {
   emptyRest?: boolean; // Restore without the present data that the backup does not cover.
 }
 
+export interface BackupDownload {
+  id: string; // Download ID.
+  app: string; // App ID.
+  path: string; // The path in the backup.
+  host: string; // The host that has the files.
+  state: "downloading" | "done" | "failed"; // State of the download.
+  backup?: string; // Backup ID, when the download is done.
+  reason?: string; // Why the download failed.
+}
+
 /* A deployer gets only `name` and `apps`. */
 export interface BackupTarget {
   name: string; // Target name.
