@@ -17,8 +17,12 @@ static json_t *persistent_of(const json_t *app, const char *name)
     return json_object_get(cmp_stored_volume(app, name), "persistent");
 }
 
-/* Turn a path in the container into one in the app's own volumes, or return NULL. */
-static const char *path_in_volumes(struct cmp_run *r, const json_t *app, const char *path)
+/* Turn a path in the container into one in the app's own volumes, or return NULL. If the
+ * path is in a borrowed volume instead, set *out_shared to the target of that mount. */
+static const char *path_in_volumes(struct cmp_run *r,
+                                   const json_t *app,
+                                   const char *path,
+                                   const char **out_shared)
 {
     size_t i, longest = 0;
     const json_t *mount;
@@ -38,6 +42,9 @@ static const char *path_in_volumes(struct cmp_run *r, const json_t *app, const c
         }
     }
     const char *name = mu_arena_memdup(&r->arena, found, strcspn(found, "/"));
+    if (cli_find(json_object_get(app, "borrows"), "containerPath", name) != NULL) {
+        *out_shared = mu_arena_memdup(&r->arena, path, longest);
+    }
     return persistent_of(app, name) != NULL ? found : NULL;
 }
 
@@ -48,7 +55,7 @@ static void translate_dump_path(struct cmp_run *r,
                                 const char *volume,
                                 json_t *backup)
 {
-    const char *given = cli_text(backup, "path"), *path = given;
+    const char *given = cli_text(backup, "path"), *path = given, *shared = NULL;
     if (given[0] == '\0') {
         return;
     }
@@ -59,13 +66,20 @@ static void translate_dump_path(struct cmp_run *r,
         return;
     }
     if (given[0] == '/') {
-        path = path_in_volumes(r, app, cmp_absolute(r, given));
+        path = path_in_volumes(r, app, cmp_absolute(r, given), &shared);
     } else if (volume != NULL) {
         given += cmp_begins(given, "./") ? 2 : strcmp(given, ".") == 0;
         path = mu_arena_printf(&r->arena, "%s%s%s", volume, given[0] != '\0' ? "/" : "",
                                given);
     }
-    if (path == NULL) {
+    if (shared != NULL) {
+        cmp_error(r, at,
+                  "The 'path' %s is in a volume that is shared or has the project's "
+                  "files, and a dump needs a volume of its own service. "
+                  "Use a named volume, or a new directory with 'x-muster: {mounts: {%s: "
+                  "data}}'.",
+                  given, shared);
+    } else if (path == NULL) {
         cmp_error(r, at,
                   "The 'path' %s is not in a volume of %s. Let the command write into a "
                   "named volume of that service.",

@@ -316,6 +316,7 @@ def a_backup_goes_to_the_app_that_has_the_volume():
                 check("backup" not in json.dumps(p.sent["a"]["container"]), "the member has left the volume")
         p.refuses("different 'backup'", a={"volumes": ["v:/db"], **plain})
         p.refuses("This volume is shared", a=["v:/db"], b=["v:/db"])
+        p.refuses("{mounts: {/db: data}}", a={"volumes": ["w:/db"], "x-muster": {**dump("/db/out")["x-muster"], "mounts": {"/db": {"shared": True}}}})
         p.refuses("is not in a volume", a={"volumes": ["w:/db"], **dump("/dbx")})
         p.volumes["v"] = plain
         p.refuses("no volume of its own", a=plain)

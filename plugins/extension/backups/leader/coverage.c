@@ -13,6 +13,7 @@ enum { REMARK_BYTES_MAX = 2000 };
 
 struct gap_list {
     const struct bk_env *env;
+    const char *app_id;
     json_t *gaps;
 };
 
@@ -21,16 +22,17 @@ static void list_gap(void *arg, const struct plug_gap *gap)
     const struct gap_list *l = arg;
     struct mu_app *lender = gap->lender != NULL ? bk_app(l->env, gap->lender) : NULL;
     if (!plug_saves_whole_volumes(lender)) {
+        mu_auto_free char *name = bk_name_of_volume(l->env, l->app_id, gap->path);
         json_array_append_new(
             l->gaps, json_pack("{s:s,s:o}", GAP.path.key, gap->path, GAP.message.key,
-                               json_sprintf("'%s' %s", gap->path, gap->why)));
+                               json_sprintf("'%s' %s", name, gap->why)));
     }
     mu_app_unref(lender);
 }
 
 json_t *bk_coverage_gaps(const struct bk_env *env, const char *app_id)
 {
-    struct gap_list l = {env, json_array()};
+    struct gap_list l = {env, app_id, json_array()};
     struct mu_app *app = bk_app(env, app_id);
     json_auto_t *policy = bk_policy(env, app_id);
     if (app != NULL) {
