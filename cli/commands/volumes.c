@@ -358,11 +358,17 @@ static char *start_command_of(struct cli_session *s, const char *id)
     return mu_xasprintf("muster compose -p %s start %s", project, slash + 1);
 }
 
-static void tell_restore(struct cli_session *s, const json_t *answer)
+static void tell_restore(struct cli_session *s, const json_t *row, const json_t *answer)
 {
     const char *app = cli_text(answer, "app");
-    cli_say(s, "The next instance of %s starts on %s, with the kept data.", app,
-            cli_text(answer, "host"));
+    mu_auto_free char *title = cli_volume_title(row);
+    if (json_object_get(row, "onlyVolumes") != NULL && cli_is(row, "app", app)) {
+        cli_say(s, "The services that mount %s start on %s, with the kept data.", title,
+                cli_text(answer, "host"));
+    } else {
+        cli_say(s, "The next instance of %s starts on %s, with the kept data.", app,
+                cli_text(answer, "host"));
+    }
     if (json_array_size(json_object_get(answer, "replaces")) > 0) {
         cli_say(s, "It replaces an instance, whose data becomes a kept volume in turn.");
     }
@@ -392,7 +398,7 @@ static int restore_kept(struct cli_session *s, const json_t *rows, json_t *out)
         (void)json_array_append(out, r.json);
     }
     if (status == CLI_DONE && !s->wants_json) {
-        tell_restore(s, r.json);
+        tell_restore(s, row, r.json);
     }
     cli_reply_release(&r);
     return status;

@@ -59,7 +59,7 @@ static int choose_volume(struct volume_copy *c,
     bool is_mounted = json_object_size(selection.owners) > 0;
     json_array_foreach (rows, i, row) {
         if (is_wanted_copy(c, row, instance) && cli_selection_has_row(&selection, row) &&
-            cli_is(row, "state", "dropped") != is_mounted) {
+            !(is_mounted && cli_is(row, "state", "dropped"))) {
             c->remote.volume = row;
             count++;
         }

@@ -247,7 +247,9 @@ static bool has_repeated_app(const json_t *orders)
 }
 
 /* One operation at a time, because the host of a borrower follows from its lenders'. */
-static int run_orders(struct cli_session *s, const json_t *apps, const json_t *orders)
+static int run_orders(struct cli_session *s,
+                      const struct cli_selection *selection,
+                      const json_t *orders)
 {
     bool waits = !cli_has(&s->args, CLI_DETACH);
     bool moves = cli_find(orders, "kind", "move") != NULL;
@@ -276,13 +278,14 @@ static int run_orders(struct cli_session *s, const json_t *apps, const json_t *o
         status = follow_operations(&line, begun, waits);
         (void)json_array_extend(all, begun);
         if (moves) {
-            follow_first_move(apps, json_array_get(begun, 0), orders);
+            follow_first_move(selection->apps, json_array_get(begun, 0), orders);
         }
     }
     cli_status_line_release(&line);
     for (; next < json_array_size(orders); next++) {
-        cli_hint(s, "Not begun: the volumes of %s.",
-                 cli_text(json_array_get(orders, next), "app"));
+        const json_t *order = json_array_get(orders, next);
+        mu_auto_free char *title = cli_selection_title(selection, cli_text(order, "app"));
+        cli_hint(s, "Not begun: the %s of %s.", cli_text(order, "kind"), title);
     }
     if (status != CLI_DONE && moves && json_array_size(orders) > 1) {
         cli_hint(s,
@@ -334,7 +337,7 @@ static int restore_elsewhere(struct cli_session *s, const json_t *rows)
     json_auto_t *orders = sort_lenders_first(selection.apps, planned);
     status = status != CLI_DONE ? status : cli_sources_check(&sources, orders);
     status = status != CLI_DONE ? status : check_orders(s, orders);
-    return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
+    return status != CLI_DONE ? status : run_orders(s, &selection, orders);
 }
 
 /* Replace each order with those for the backups that have its volumes. */
@@ -421,7 +424,7 @@ int cli_volume_operate(struct cli_session *s)
         status = follow_sources(s, &selection, orders);
     }
     status = status != CLI_DONE ? status : check_orders(s, orders);
-    return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
+    return status != CLI_DONE ? status : run_orders(s, &selection, orders);
 }
 
 /* From the switch on, only the end of an operation shows what a cancel has done. */

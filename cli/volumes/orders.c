@@ -225,11 +225,11 @@ static bool has_only_pins(const struct cli_selection *selection, const char *own
 static bool takes_part(const struct order_plan *p, const char *owner)
 {
     const json_t *app = cli_find(p->selection->apps, "id", owner);
+    mu_auto_free char *title = cli_selection_title(p->selection, owner);
     if (!json_is_object(json_object_get(app, "backup"))) {
-        cli_hint(
-            p->s,
-            "Warning: The volumes of %s are left out, because they have no 'backup'.",
-            owner);
+        cli_hint(p->s,
+                 "Warning: These volumes are left out, because they have no 'backup': %s",
+                 title);
         return false;
     }
     if (cli_selection_is_guest_of(p->selection, owner)) {
@@ -242,11 +242,10 @@ static bool takes_part(const struct order_plan *p, const char *owner)
     const char *other = cli_selection_other_volume(p->selection, owner);
     if (other != NULL && cli_is(p->model, "kind", "restore") &&
         !cli_has(&p->s->args, GUARD_DATA_LOSS)) {
-        cli_hint(
-            p->s,
-            "Warning: The volumes of %s are left out, because their backup would also "
-            "replace '%s'. Name the project, or add --allow-data-loss.",
-            owner, other);
+        cli_hint(p->s,
+                 "Warning: The restore of %s is left out, because it would also "
+                 "replace '%s'. Name the project, or add --allow-data-loss.",
+                 title, other);
         return false;
     }
     return true;

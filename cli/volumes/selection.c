@@ -38,6 +38,24 @@ const char *cli_selection_name_in_file(const struct cli_selection *selection,
     return source[0] != '\0' && cli_mount_kind(mount) != MU_COMPOSE_PIN ? source : volume;
 }
 
+char *cli_selection_title(const struct cli_selection *selection, const char *owner)
+{
+    size_t i;
+    const json_t *entry, *app = cli_find(selection->apps, "id", owner);
+    json_auto_t *titles = json_array();
+    json_array_foreach (volume_entries(app), i, entry) {
+        const char *volume = cli_text(entry, "containerPath");
+        if (cli_is_volume_owner(app) && strrchr(owner, '/') > owner &&
+            cli_volume_kind(app, volume) != MU_COMPOSE_PIN) {
+            (void)json_array_append_new(
+                titles,
+                json_sprintf("%.*s:%s", (int)(strrchr(owner, '/') - owner - 1), owner + 1,
+                             cli_selection_name_in_file(selection, owner, volume)));
+        }
+    }
+    return json_array_size(titles) > 0 ? cli_joined(titles) : mu_xstrdup(owner);
+}
+
 /* ".." does not contain "../..". */
 static bool lies_in_name(const char *path, const char *name)
 {

@@ -41,6 +41,9 @@ int cli_selection_check_whole(struct cli_session *s,
 const char *cli_selection_name_in_file(const struct cli_selection *selection,
                                        const char *owner,
                                        const char *volume);
+/* What messages call the volumes of an app: its id, or their names if it only owns
+ * volumes. The caller frees the result. */
+char *cli_selection_title(const struct cli_selection *selection, const char *owner);
 /* "VOLUME[/PATH]" for a path of the Compose file, or NULL if the path is not in the
  * volume with this name. The caller frees the result. */
 char *cli_path_in_volume(const char *volume, const char *name, const char *path);

@@ -294,8 +294,9 @@ static bool plan_app(const struct cli_sources *sources,
         plan_inner(&p, volume, name, row);
         if (row != NULL && !cli_is(row, "app", namesake)) {
             differs = true;
-            cli_hint(sources->s, "The newest backup of the volume '%s' is that of %s.",
-                     name, cli_text(row, "app"));
+            cli_hint(sources->s,
+                     "The newest backup of the volume '%s' is in the repository %s.",
+                     name, cli_text(row, "repository"));
         }
     }
     /* A backup from before 0.6.0 does not name its volumes. */
@@ -533,13 +534,15 @@ fits_app(const struct cli_sources *sources, const json_t *orders, const json_t *
         /* Without `parts`, the leader says so. */
         if (json_object_get(order, "parts") != NULL) {
             cli_hint(sources->s,
-                     "Warning: The project has no place for '%s' from the backup of %s.",
-                     name, origin_of(order));
+                     "Warning: The backup of '%s' is left out, because the project has "
+                     "no such volume.",
+                     name);
         }
     }
     if (!fits) {
-        cli_hint(sources->s, "%s has no place for '%s' from the backup of %s.", owner,
-                 saved_name(sources, row, saved_volume(row, 0)), origin_of(order));
+        mu_auto_free char *title = cli_selection_title(sources->selection, owner);
+        cli_hint(sources->s, "The backup of '%s' does not fit %s.",
+                 saved_name(sources, row, saved_volume(row, 0)), title);
     }
     return fits;
 }

@@ -93,7 +93,8 @@ def each_mount_with_each_method():
             for path, _, whole, dumped, word in MOUNTS:
                 fate = dumped if method == "command" else whole
                 check(restored.get(path) == {SAVED: saved[path], LEFT: later[path], GONE: None}[fate], f"with {method}, {path} is {fate}", saved, later, restored)
-                check((f"[{word}" in warnings) == (f"'{word}" in notes) == (fate == LEFT), f"with {method}, {path} is named only if it is left", warnings, notes)
+                written = str(word).replace("dir-", "./")
+                check((f"[{word}" in warnings) == (f"'{written}" in notes) == (fate == LEFT), f"with {method}, {path} is named only if it is left", warnings, notes)
             check("quiet" not in warnings + notes and "belongs to another app" not in warnings, "mounts without data, and those of the holder, are no gaps", warnings, notes)
         muster(c, "app", "delete", "shop/app")
         muster(c, "app", "delete", "shop/other")

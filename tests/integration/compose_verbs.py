@@ -189,7 +189,7 @@ def one_command_family_covers_a_life():
             check("db" in p("backup", "--list").stdout.split(), "the backup is listed")
             shell("db", "echo lost > /data/row")
             check("operator" in p("restore", "--backup=latest", status=1).stderr, "a deployer may not restore")
-            fetch = "volume", "copy", "--backup=latest", "life/db:data/row", str(p.dir / "fetched")
+            fetch = "volume", "copy", "--backup=latest", "life/db:./dbdata/row", str(p.dir / "fetched")
             check("operator" in muster(*fetch, status=1).stderr, "nor read a backup")
             muster(*fetch, who="operator")
             check((p.dir / "fetched/row").read_text() == "saved\n", "an operator gets one file of a backup")

@@ -163,6 +163,7 @@ static bool may_have_data(const json_t *home)
 }
 
 struct outside {
+    const struct bk_env *env;
     json_t *record;
     char *on_host; /* a mount whose data no other host has, or NULL */
 };
@@ -171,9 +172,9 @@ static void note_outside(void *arg, const struct plug_gap *gap)
 {
     struct outside *o = arg;
     if (gap->kind == PLUG_GAP_BORROWED) {
-        bk_remark(o->record,
-                  "the volumes that belong to %s are restored only with that app",
-                  gap->lender);
+        mu_auto_free char *name =
+            bk_name_of_volume(o->env, plug_get_text(o->record, OPERATION.app), gap->path);
+        bk_remark(o->record, "the shared volume '%s' needs a restore of its own", name);
     } else {
         bk_remark(o->record, "the backup lacks '%s', which is not restored", gap->path);
     }
@@ -186,7 +187,7 @@ static void note_outside(void *arg, const struct plug_gap *gap)
  * on the instance's host, or NULL. The caller frees it. */
 static char *look_outside(const struct bk_env *env, const struct bk_restore *r)
 {
-    struct outside o = {.record = r->record};
+    struct outside o = {.env = env, .record = r->record};
     /* The pin of a holder stands for a path of its borrowers. */
     for (size_t i = 0; i < json_array_size(r->volumes); i++) {
         if (is_pin_volume(json_array_get(r->volumes, i))) {
