@@ -111,6 +111,24 @@ static bool owns_volume(const json_t *app, const char *volume)
            NULL;
 }
 
+/* The app's volumes with data, by their names in the Compose file. */
+static json_t *list_owned(const struct cli_sources *sources, const char *owner)
+{
+    size_t i;
+    const json_t *entry, *app = cli_find(sources->selection->apps, "id", owner);
+    json_t *owned = json_object();
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        entry) {
+        const char *volume = cli_text(entry, "containerPath");
+        if (owns_volume(app, volume) && cli_volume_kind(app, volume) != MU_COMPOSE_PIN) {
+            (void)json_object_set_new(
+                owned, cli_selection_name_in_file(sources->selection, owner, volume),
+                json_string(volume));
+        }
+    }
+    return owned;
+}
+
 /* Does an app in the project of this one own the volume? */
 static bool project_has_volume(const struct cli_sources *sources,
                                const char *member,
@@ -278,18 +296,13 @@ static bool plan_app(const struct cli_sources *sources,
     json_auto_t *whole = json_object(), *insertions = json_array();
     const struct restore_plan p = {sources, saved, cli_text(model, "app"), whole,
                                    insertions};
-    const json_t *row, *app = cli_find(sources->selection->apps, "id", p.owner);
+    json_auto_t *owned = list_owned(sources, p.owner);
     size_t i, first = json_array_size(out);
     bool differs = false;
-    const json_t *entry;
-    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
-                        entry) {
-        const char *volume = cli_text(entry, "containerPath");
-        if (!owns_volume(app, volume) || cli_volume_kind(app, volume) == MU_COMPOSE_PIN) {
-            continue;
-        }
-        const char *name =
-            cli_selection_name_in_file(sources->selection, p.owner, volume);
+    const char *name;
+    const json_t *row, *entry;
+    json_object_foreach (owned, name, entry) {
+        const char *volume = json_string_value(entry);
         row = plan_outer(&p, volume, name);
         plan_inner(&p, volume, name, row);
         if (row != NULL && !cli_is(row, "app", namesake)) {
@@ -484,24 +497,6 @@ bool cli_sources_can_place(const struct cli_sources *sources,
     return can;
 }
 
-/* Does the app own a volume with this name in the Compose file? */
-static bool
-owns_name(const struct cli_sources *sources, const json_t *app, const char *name)
-{
-    size_t i;
-    const json_t *entry;
-    bool owns = false;
-    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
-                        entry) {
-        const char *volume = cli_text(entry, "containerPath");
-        owns |= owns_volume(app, volume) &&
-                strcmp(cli_selection_name_in_file(sources->selection, cli_text(app, "id"),
-                                                  volume),
-                       name) == 0;
-    }
-    return owns;
-}
-
 /* Only the volumes of an app's latest backup are known. */
 static bool
 fits_app(const struct cli_sources *sources, const json_t *orders, const json_t *order)
@@ -514,6 +509,7 @@ fits_app(const struct cli_sources *sources, const json_t *orders, const json_t *
     if (app == NULL || saved_volume(row, 0) == NULL) {
         return true;
     }
+    json_auto_t *owned = list_owned(sources, owner);
     bool fits = json_object_get(order, "parts") != NULL;
     for (size_t k = 0; saved_volume(row, k) != NULL; k++) {
         const char *volume = saved_volume(row, k),
@@ -523,7 +519,7 @@ fits_app(const struct cli_sources *sources, const json_t *orders, const json_t *
             continue;
         }
         /* Its name has gone to another volume, which would get the wrong data. */
-        if (owns_name(sources, app, name) &&
+        if (json_object_get(owned, name) != NULL &&
             !json_is_true(json_object_get(order, "force"))) {
             cli_hint(sources->s,
                      "The backup has two volumes that were called '%s'. --force restores "
