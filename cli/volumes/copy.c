@@ -237,13 +237,33 @@ static int open_local(struct volume_copy *c, const char *word, const char *inner
     return CLI_DONE;
 }
 
+static int open_ends(struct volume_copy *c, const json_t *rows)
+{
+    bool is_in = c->to == &c->remote;
+    const char *inner = NULL, *remote = c->s->args.words.v[is_in],
+               *local = c->s->args.words.v[!is_in];
+    int status;
+    if (cli_has(&c->s->args, CLI_FROM_BACKUP)) {
+        /* A download can take long, so a wrong destination must fail first. */
+        status = make_destination(c->s, local);
+        status = status != CLI_DONE ? status
+                                    : cli_download_open(&c->remote, rows, remote, &inner);
+    } else {
+        status = choose_volume(c, rows, remote, &inner);
+    }
+    /* A copy out is allowed while the volume is used, so it only warns. */
+    c->remote.must_be_idle = true;
+    c->remote.only_warns = !is_in;
+    return status != CLI_DONE ? status : open_local(c, local, inner);
+}
+
 int cli_volume_copy(struct cli_session *s)
 {
     const char *first = s->args.words.v[0], *second = s->args.words.v[1];
     bool is_in = names_volume(second);
     struct volume_copy c = {.s = s,
                             .local = {.s = s},
-                            .remote = {.s = s, .must_be_idle = is_in},
+                            .remote = {.s = s},
                             .from = is_in ? &c.local : &c.remote,
                             .to = is_in ? &c.remote : &c.local,
                             .replaces = cli_has(&s->args, CLI_REPLACE_CONTENT)};
@@ -255,30 +275,16 @@ int cli_volume_copy(struct cli_session *s)
                       : "--replace is only for a copy into a volume.");
         return CLI_USAGE;
     }
-    bool reads_backup = cli_has(&s->args, CLI_FROM_BACKUP);
-    if (reads_backup && (is_in || cli_has(&s->args, CLI_ON_NODE))) {
+    if (cli_has(&s->args, CLI_FROM_BACKUP) && (is_in || cli_has(&s->args, CLI_ON_NODE))) {
         cli_error(
             s,
             "--backup copies from a backup to a local directory, and takes no --node.");
         return CLI_USAGE;
     }
     json_auto_t *answer = NULL;
-    const char *inner = NULL;
     int status = cli_get(s, "/muster/volumes", &answer);
-    const json_t *rows = json_object_get(answer, "volumes");
-    if (status == CLI_DONE && reads_backup) {
-        /* A download can take long, so a wrong destination must fail first. */
-        status = make_destination(s, second);
-        status = status != CLI_DONE ? status
-                                    : cli_download_open(&c.remote, rows, first, &inner);
-    } else if (status == CLI_DONE) {
-        status = choose_volume(&c, rows, is_in ? second : first, &inner);
-    }
-    status = status != CLI_DONE ? status : open_local(&c, is_in ? first : second, inner);
-    if (status == CLI_DONE && !is_in) {
-        /* A copy out is allowed while the volume is used, so this only warns. */
-        c.remote.must_be_idle = c.remote.only_warns = true;
-    }
+    status =
+        status != CLI_DONE ? status : open_ends(&c, json_object_get(answer, "volumes"));
     status = status != CLI_DONE ? status : find_files(&c);
     status = status != CLI_DONE ? status : copy_files(&c);
     if (c.remote.is_in_use) {
