@@ -274,7 +274,8 @@ def a_correction_does_not_lock_a_deployer_out():
 BODIES = {"app": app("/$g/tmp"), "apps": [app("/$g/tmp")], "apply": {"definitions": [app("/$g/applied")]}, "group": {"id": "/$g/sub"}, "pod": pod("/$g/tmp-pod"),
           "scaling": {"scaling": {"instances": 0}}, "job": job("$g.job", mem=99999), "jobs": {"jobs": [job("$g.job")]}, "schedule": NEVER, "empty": {},
           "login": {"project": "/$g", "image": "127.0.0.1:1/web", "docker_config": "{}"},
-          "download": {"app": "/$g/web", "path": "data"}, "tasks": {"ids": ["$victim"]}, "mute": {"seconds": 60}, "facts": {"app": "/$g/web", "image": "busybox"}, "manifest": {"repository": "$g/web", "manifest": DIGEST},
+          "download": {"app": "/$g/web", "path": "data"},
+          "tasks": {"ids": ["$victim"]}, "mute": {"seconds": 60}, "facts": {"app": "/$g/web", "image": "busybox"}, "manifest": {"repository": "$g/web", "manifest": DIGEST},
           "blobs": {"repository": "$g/web", "blobs": [{"digest": DIGEST, "size": 2}]}, **{kind: {"kind": kind, "app": "/$g/web"} for kind in ("backup", "restore")}}
 
 
