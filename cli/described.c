@@ -2,6 +2,7 @@
 #include "cli/described.h"
 
 #include "apps/compose/conventions.h"
+#include "base/alloc.h"
 #include "cli/fields.h"
 
 const json_t *cli_description(const json_t *definition)
@@ -69,4 +70,15 @@ uint32_t cli_volume_row_kind(const json_t *row)
 bool cli_volume_has_one_file(const char *volume)
 {
     return plug_has_made_name(volume, PLUG_NAME_OF_FILE);
+}
+
+bool cli_volumes_are_of_one_mount(const char *a, const char *b)
+{
+    /* At least one of the two has a number behind the first name. */
+    const char *dash = strrchr(a, '-');
+    mu_auto_free char *first = mu_xstrndup(a, dash != NULL ? (size_t)(dash - a) : 0);
+    return plug_has_made_name(a, PLUG_NAME_OF_ANONYMOUS) &&
+           (plug_volume_number(b, a) > 0 ||
+            (plug_has_made_name(first, PLUG_NAME_OF_ANONYMOUS) &&
+             plug_volume_number(a, first) > 1 && plug_volume_number(b, first) > 0));
 }

@@ -27,5 +27,7 @@ uint32_t cli_volume_kind(const json_t *definition, const char *volume);
 uint32_t cli_volume_row_kind(const json_t *row);
 /* Is it the volume of a file that is mounted by itself? */
 bool cli_volume_has_one_file(const char *volume);
+/* Are both the same anonymous volume of a Compose file, before or after `up -V`? */
+bool cli_volumes_are_of_one_mount(const char *a, const char *b);
 
 #endif

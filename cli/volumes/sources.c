@@ -220,7 +220,9 @@ plan_outer(const struct restore_plan *p, const char *volume, const char *name)
         for (size_t k = 0; !had_volume && saved_volume(row, k) != NULL; k++) {
             const char *outer = saved_volume(row, k),
                        *outer_name = saved_name(p->sources, row, outer);
-            mu_auto_free char *path = cli_path_in_volume(outer, outer_name, name);
+            mu_auto_free char *path = cli_volumes_are_of_one_mount(outer, volume)
+                                          ? mu_xstrdup(outer)
+                                          : cli_path_in_volume(outer, outer_name, name);
             if (path != NULL && strlen(outer_name) >= longest &&
                 is_stray(p, row, outer)) {
                 longest = strlen(outer_name);

@@ -121,10 +121,10 @@ def two_backups_fill_one_app():
 def mounts_that_were_narrowed_widened_and_renamed():
     """Each volume of `shop` keeps its first name, and a new project has none of those."""
     shop, staging = Project("press"), Project("press-staging")
-    files = "/narrow/uploads/f", "/wide/f", "/wide/media/f", "/renamed/f"
+    files = "/narrow/uploads/f", "/wide/f", "/wide/media/f", "/renamed/f", "/renewed/f"
     for mounts in ("./narrow:/narrow", "./wide/media:/wide/media", "./old:/renamed"), ("./narrow/uploads:/narrow/uploads", "./wide:/wide", "./new:/renamed"):
-        app = {**APP, "volumes": mounts}
-        shop.up("--keep-mount-data", app=app)
+        app = {**APP, "volumes": [*mounts, "/renewed"]}
+        shop.up("--keep-mount-data", "-V", app=app)
     shop.compose("exec", "app", "sh", "-ec", f"for f in {' '.join(files)}; do echo $f >$f; done")
     shop.compose("backup")
     shop.compose("down", "--remove-project")

@@ -126,7 +126,7 @@ def a_conflict_and_a_hand_edit_can_be_resolved():
         r.write("app/my settings", "merged")
         said = r.refuses("--overwrite='./app/my settings'", flags="--force")
         r.finish(r.start(*shlex.split(next(line for line in said.splitlines() if "volume copy" in line))[1:]), 0)
-        has((r.dir / "from-service").read_text(), "service", "the printed command fetches the service's version")
+        has(texts(r.dir / "from-service"), {"my settings": "service"}, "the printed command fetches the service's version")
         r.refuses("my settings", flags="--overwrite=./app/index")
         r.finish(r.start("apply", "-f", "compose.yaml", "--overwrite=./app/my settings"), 0)
         has(texts(r.volume), {"my settings": "merged", "index": "by hand", "upload": "visitor"}, "only the named file is replaced")
