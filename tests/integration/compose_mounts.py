@@ -78,6 +78,14 @@ def only_stated_replicas_of_a_new_service_share():
         p.refuses("cannot be separated", new=wish(["v:/v"], {"/v": {"shared": False}}, scale=2))
 
 
+def a_dump_may_lie_beside_a_placeholder():
+    with project() as p:
+        put(p.folder, {"backups/.gitkeep": ""})
+        db = {"volumes": ["./backups:/backups"], "x-muster": {"backup": {"to": "offsite", "method": "command", "cmd": "dump", "path": "/backups/all.sql"}}}
+        p.release(db=db)
+        check(p.place("db", "/backups")[0] == "db" and p.run("diff", db=db) == 0, "the service owns the volume, and the next deploy changes nothing", p.apps, p.said)
+
+
 class Shop(Hosts):
     def __init__(self):
         super().__init__(docker=None)
@@ -236,4 +244,4 @@ if __name__ == "__main__":
                  *cluster.if_docker(ignored_files_of_a_writable_mount_travel_only_on_request), *cluster.if_docker(the_record_follows_its_volume),
                  *cluster.if_docker(no_scaling_starts_a_second_writer), *cluster.if_docker(an_old_instance_keeps_its_single_file),
                  *cluster.if_docker(an_administrator_locks_no_pipeline_out),
-                 a_correction_runs_no_one_off_service, no_entry_of_files_leads_to_the_host)
+                 a_correction_runs_no_one_off_service, a_dump_may_lie_beside_a_placeholder, no_entry_of_files_leads_to_the_host)
