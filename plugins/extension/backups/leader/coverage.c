@@ -174,7 +174,7 @@ static void note_outside(void *arg, const struct plug_gap *gap)
     if (gap->kind == PLUG_GAP_BORROWED) {
         mu_auto_free char *name =
             bk_name_of_volume(o->env, plug_get_text(o->record, OPERATION.app), gap->path);
-        bk_remark(o->record, "the shared volume '%s' needs a restore of its own", name);
+        bk_remark(o->record, "this step leaves the shared volume '%s' as it is", name);
     } else {
         bk_remark(o->record, "the backup lacks '%s', which is not restored", gap->path);
     }
