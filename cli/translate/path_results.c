@@ -52,10 +52,14 @@ static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
             : mu_arena_printf(&p->r->arena,
                               "The files in '%s' that git ignores are not sent: %s",
                               path->key, names);
+    /* An import into a volume that is in use would bring back old data. */
+    bool is_deployed = path->root != NULL && path->root->has_volume;
     cmp_warn(p->r, path->at,
-             "%s. To send dependencies, settings or build output with each deploy, write "
-             "'x-muster: {mounts: {%s: {sendIgnored: [%s]}}}'. " IMPORT_ADVICE,
-             what, target, path->is_file ? "." : "PATH, ...");
+             "%s. To send dependencies or build output with each deploy, write "
+             "'x-muster: {mounts: {%s: {sendIgnored: [%s]}}}'. %s",
+             what, target, path->is_file ? "." : "PATH, ...",
+             is_deployed ? "If they are local data, write 'sendIgnored: false' there."
+                         : IMPORT_ADVICE);
 }
 
 static void warn_of_unsent(struct path_plan *p, const struct local_path *path)

@@ -194,6 +194,21 @@ static int compare_paths(const void *a, const void *b)
 
 /* ---- what git ignores ---- */
 
+/* A path that only `compose run -v` mounts has no service whose data it could replace. */
+static bool is_only_of_run(const struct path_plan *p, const struct local_path *path)
+{
+    bool is = path->mounts.count > 0;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        is &= path->mounts.v[i].a->original != NULL;
+    }
+    for (const struct local_path *other = p->paths.v; other < p->paths.v + p->paths.count;
+         other++) {
+        is &= other == path ||
+              !(cmp_lies_in(other->key, path->key) || cmp_lies_in(path->key, other->key));
+    }
+    return is;
+}
+
 /* Ignored files stay on this machine wherever a service may write, or has written. */
 static void choose_sends(struct path_plan *p)
 {
@@ -208,7 +223,7 @@ static void choose_sends(struct path_plan *p)
         if (path->wished != PATH_FILES &&
             (path->is_written || was_written || path->wished != PATH_OPEN)) {
             cmp_json_set(p->sends, path->key, json_false());
-            cmp_json_set(p->writable, path->key, json_true());
+            cmp_json_set(p->writable, path->key, json_boolean(!is_only_of_run(p, path)));
         }
     }
     const char *key;

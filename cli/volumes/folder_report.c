@@ -102,10 +102,7 @@ static void advise_on_conflict(const struct cli_folder_plan *p,
     cli_hint(p->s, "To keep the service's changes, fetch its version and merge it into "
                    "the project:");
     cli_hint(p->s, "  muster volume copy %s ./from-service", source);
-    cli_hint(
-        p->s,
-        "To replace the service's version with the project's, deploy with --overwrite=%s",
-        path);
+    cli_hint(p->s, "Then, or to discard them, deploy with --overwrite=%s", path);
 }
 
 static bool report_conflicts(const struct cli_folder_plan *p)
@@ -116,12 +113,13 @@ static bool report_conflicts(const struct cli_folder_plan *p)
     for (size_t i = 0; i < p->merge.target.count; i++) {
         const struct merge_step *step = &p->merge.steps[i];
         if (step->outcome == MERGE_AMONG_DATA) {
-            among_data = shown_path(p, step->other);
+            among_data = step->other;
         } else if (merge_is_conflict(step->outcome) && step->outcome != MERGE_AMBIGUOUS &&
                    count++ < NAMED_MAX) {
             explain_conflict(p, i);
-            may_be_database |=
-                step->outcome != MERGE_CHANGED && step->outcome != MERGE_NOT_EMPTY;
+            may_be_database |= step->outcome == MERGE_CHANGED
+                                   ? step->found->kind == VF_FILE && !step->found->is_text
+                                   : step->outcome != MERGE_NOT_EMPTY;
             first = first == NULL && step->outcome != MERGE_NOT_EMPTY
                         ? p->merge.target.v[i].path
                         : first;
@@ -132,11 +130,13 @@ static bool report_conflicts(const struct cli_folder_plan *p)
         advise_on_conflict(p, first, may_be_database);
     }
     if (among_data != NULL) {
-        mu_auto_free char *path = cli_shell_word(among_data);
-        cli_error(
-            p->s,
-            "This deploy would delete files in %s, where the service has written others.",
-            among_data);
+        const char *listed =
+            shown_path(p, merge_path_above(&p->merge.listed, among_data));
+        mu_auto_free char *path = cli_shell_word(listed);
+        cli_error(p->s,
+                  "This deploy would delete files in %s, where the volume also has files "
+                  "that no deploy has sent, such as %s.",
+                  listed, shown_path(p, among_data));
         cli_hint(p->s,
                  "If that directory has the service's data, remove it from "
                  "'sendIgnored'. To delete the files that were sent there and that this "

@@ -100,7 +100,7 @@ def listed_paths_follow_the_release():
 
         put(r.volume, {"uploads/2027/3": "visitor"})
         (r.dir / "app/uploads/1").unlink()
-        r.refuses("would delete files in ./app/uploads")
+        r.refuses("would delete files in ./app/uploads", "./app/uploads/2027/3")
         r.git("clean", "-f", "app/uploads")
         r.mount(sendIgnored=["vendor"])
         r.up()
@@ -158,7 +158,7 @@ def sqlite_keeps_its_rows():
         shutil.copy(r.volume / "tracked.db", r.dir / "app")  # as in the checkout of the old server
         r.up()
         r.git("checkout", "app/tracked.db")
-        r.refuses("The service has changed", flags="--overwrite=./app")
+        r.refuses("The service has changed", "no part of a database", flags="--overwrite=./app")
 
         connect(r.dir / "app/tracked.db", "laptop").close()
         r.overwrite("./app/tracked.db")
@@ -213,6 +213,23 @@ def redis_keeps_its_keys():
             has((ask("get", "order"), (r.volume / "README").read_text()), ("real", "more data"), "the key stays, and the tracked file arrives")
 
 
+def a_run_sends_its_own_untracked_files():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./app:/app"))
+        put(r.dir, {"app/index": "1", "app/local.db": "laptop", ".gitignore": "*.db\n"})
+        r.git("init")
+        r.git("add", "-A")
+        r.up("import-data")
+        check("import-data" not in r.up("sendIgnored: false"), "no advice leads to a second import")
+        for text in "first", "second":
+            r.write("scripts/fix", text)
+            r.run("compose run --rm -v ./scripts:/s web cat /s/fix", 0, text)
+        r.write("app/tools/draft", "laptop")
+        r.run("compose run --rm -v ./app/tools:/t web true", 1, "has changed")
+        has(texts(directory(c, "dir-app")), {"index": "1"}, "a run adds no local file to a service's directory")
+
+
 def a_directory_gets_its_owner():
     def owners():
         return r.run("compose exec db stat -c %u:%g /dumps /site/cache /site /rows", 0).split()
@@ -240,4 +257,4 @@ def a_directory_gets_its_owner():
 if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
-                 redis_keeps_its_keys, a_directory_gets_its_owner)
+                 redis_keeps_its_keys, a_run_sends_its_own_untracked_files, a_directory_gets_its_owner)

@@ -359,7 +359,8 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
 static void guard_listed_path(struct merge *m, const char *path)
 {
     const struct merge_paths one = {.v = &path, .count = 1};
-    bool is_searched = false, has_data = false;
+    bool is_searched = false;
+    const char *data = NULL;
     for (size_t i = first_from(&m->target, path);
          i < m->target.count && has_prefix(m->target.v[i].path, path); i++) {
         const struct vf_entry *target = &m->target.v[i];
@@ -372,12 +373,13 @@ static void guard_listed_path(struct merge *m, const char *path)
         }
         if (!is_searched) {
             is_searched = true;
-            has_data = look_at(m, path)->kind == VF_DIRECTORY &&
-                       find_below(m, path, is_foreign_file) != NULL;
+            data = look_at(m, path)->kind == VF_DIRECTORY
+                       ? find_below(m, path, is_foreign_file)
+                       : NULL;
         }
-        if (has_data) {
+        if (data != NULL) {
             step->outcome = MERGE_AMONG_DATA;
-            step->other = path;
+            step->other = data;
         }
     }
 }

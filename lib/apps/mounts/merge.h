@@ -27,8 +27,7 @@ enum merge_outcome {
     MERGE_HAS_LOG,    /* the service has written `other`, which may be this file's log */
     MERGE_IS_LOG,     /* the file may be a log of the service's database `other` */
     MERGE_NOT_EMPTY,  /* a file would replace a directory that has `other` */
-    MERGE_AMONG_DATA, /* a deletion below the listed path `other`, where the service
-                         writes */
+    MERGE_AMONG_DATA, /* a deletion below a listed path that has the service's `other` */
     MERGE_AMBIGUOUS,  /* the entry `is_fill`, and the volume is not new */
 };
 
