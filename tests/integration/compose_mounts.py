@@ -110,6 +110,7 @@ def ignored_files_of_a_writable_mount_travel_only_on_request():
     with Shop() as c:
         put(c.dir / "shop", {"site/index": "1", "site/z": "1", "site/var/lib/a": "1", "site/var/local.db": "1", "one.db": "laptop\0"})
         ignore(c.dir / "shop", "var\n*.db")
+        subprocess.run(["git", "add", "site"], cwd=c.dir / "shop", check=True)
         volumes = ["./site:/site", "./one.db:/one"]
         said = c.apply(volumes, {"/one": "both"})
         check(all(words in said for words in ("not sent: var", "{/site: {sendIgnored: [PATH, ...]}}", "'./one.db' is not sent")), "the files and the setting", said)
