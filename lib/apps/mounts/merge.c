@@ -295,15 +295,15 @@ static bool is_named_to_win(const struct merge *m, const struct vf_entry *target
 static enum merge_outcome
 guard_databases(struct merge *m, const struct vf_entry *target, struct merge_step *step)
 {
-    if (step->found->is_open) {
+    const struct vf_entry *found = look_at(m, target->path);
+    if (found->is_open) {
         return MERGE_OPEN;
     }
-    if (may_be_database(step->found) &&
-        (step->other = find_log_of(m, target->path)) != NULL) {
+    if (may_be_database(found) && (step->other = find_log_of(m, target->path)) != NULL) {
         return MERGE_HAS_LOG;
     }
     bool may_be_log =
-        (vf_is_content(target->hash) && !target->is_text) || may_be_database(step->found);
+        (vf_is_content(target->hash) && !target->is_text) || may_be_database(found);
     if (may_be_log && (step->other = find_database_of(m, target->path)) != NULL) {
         return MERGE_IS_LOG;
     }
@@ -393,6 +393,12 @@ static void hold_if_deleted(struct merge *m, const struct vf_entry *target)
     }
 }
 
+bool merge_is_edit(const struct merge_step *step, const char *target_hash)
+{
+    return step->outcome == MERGE_CHANGED && !is_equal(target_hash, VF_ABSENT) &&
+           !step->found->is_open && !may_be_database(step->found);
+}
+
 /* A conflict keeps everything in its directory, and the way to it. Otherwise a rollback
  * could remove half of a database that has several files. */
 static void hold_deletions(struct merge *m)
@@ -401,6 +407,7 @@ static void hold_deletions(struct merge *m)
     for (size_t i = 0; i < m->target.count; i++) {
         const char *path = m->target.v[i].path;
         if (!merge_is_conflict(m->steps[i].outcome) ||
+            merge_is_edit(&m->steps[i], m->target.v[i].hash) ||
             (prefix != NULL && has_prefix(path, prefix))) {
             continue;
         }

@@ -83,6 +83,10 @@ struct vf_entry *merge_find(const struct merge_entries *list, const char *path);
 /* The first of `paths` that is `path` or a directory above it, or NULL. */
 const char *merge_path_above(const struct merge_paths *paths, const char *path);
 
+/* Whether the conflict is over a text that both versions have, such as settings. That is
+ * no part of a database, so it does not keep a bad release's other files in place. */
+bool merge_is_edit(const struct merge_step *step, const char *target_hash);
+
 static inline bool merge_is_conflict(enum merge_outcome outcome)
 {
     return outcome >= MERGE_CHANGED;

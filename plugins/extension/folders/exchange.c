@@ -190,6 +190,13 @@ plan_exchange_of(struct exchange *x, struct vf_entry *e, const struct merge_step
     const struct vf_entry sent = fld_list_get(&x->record, e->path);
     struct vf_entry goal = fld_list_get(&x->goal, e->path);
     bool writes = step->outcome == MERGE_WRITE;
+    if (merge_is_edit(step, goal.hash)) {
+        /* It counts as an edit of this version, so that it stops no fix of other files.
+         */
+        vf_set_hash(e->hash, goal.was);
+        leave_alone(x, e->path);
+        return;
+    }
     if (writes ? vf_is_content(goal.hash) && !fld_shelf_has(x->shelf, goal.hash)
                : step->outcome != MERGE_NOTHING) {
         /* The file stays the project's, so that the next `apply` may replace it. */

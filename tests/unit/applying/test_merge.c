@@ -369,9 +369,13 @@ static void check_changed_path(const struct world *w,
             EXPECT(w, i, !(is_log_of(w, i, k) && is_binary(now)));
         }
         if (is_file(old) && r->tree->at[i].content == ABSENT) {
+            struct node other = before->files.at[k];
+            bool is_edit = r->outcomes[k] == MERGE_CHANGED &&
+                           r->tree->at[k].content != ABSENT && !is_binary(other) &&
+                           !other.is_open;
             EXPECT(w, i,
-                   !(merge_is_conflict(r->outcomes[k]) &&
-                     lies_below(w->names[i], name_of(w, parent_of(w, k)))));
+                   is_edit || !(merge_is_conflict(r->outcomes[k]) &&
+                                lies_below(w->names[i], name_of(w, parent_of(w, k)))));
             EXPECT(w, i,
                    is_below_named(w, r, i) || !(lies_below(w->names[i], LISTED) &&
                                                 lies_below(w->names[k], LISTED) &&
