@@ -741,6 +741,17 @@ static void review_data(struct path_plan *p, struct local_path *path)
     }
 }
 
+/* A dump needs a volume of its service, which cannot get files before it starts. */
+static void leave_placeholders_for_dump(struct local_path *path)
+{
+    if (path->is_stored_data && path->mounts.count == 1 &&
+        cmp_lies_in(cmp_text(path->mounts.v[0].a->service, "x-muster.backup.path", ""),
+                    path->mounts.v[0].target)) {
+        path->kind = path->wished = PATH_DATA;
+        path->is_stored_data = false;
+    }
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
@@ -788,15 +799,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
          * directory is for data, so a local database must not follow them later. */
         path->is_stored_data = cmp_path_file_count(path) > 0 && !asks_to_send(path) &&
                                cmp_path_has_only_placeholders(path);
-        /* A dump needs a volume of its service, which cannot get files before it starts.
-         */
-        if (path->is_stored_data && path->mounts.count == 1 &&
-            cmp_lies_in(
-                cmp_text(path->mounts.v[0].a->service, "x-muster.backup.path", ""),
-                path->mounts.v[0].target)) {
-            path->kind = path->wished = PATH_DATA;
-            path->is_stored_data = false;
-        }
+        leave_placeholders_for_dump(path);
     }
     choose_owner_of_empty(p, path);
 }

@@ -312,7 +312,7 @@ def a_deployer_runs_a_compose_project():
         act(c, "down", ci)
         release(r, "3", {"web": web})
         has_started("111", "222", "111", "333")
-        r.run("volume backup shop", 1, "The volume data of /shop/web is not saved")
+        r.run("volume backup shop", 1, "The volume shop/web:data is not saved")
 
         c.accepted("POST", "/v2/apps", app("/shop/root", instances=0))  # It would run on the host.
         settle(c)
@@ -382,7 +382,7 @@ def a_backup_saves_each_service():
         project(c)
         c.accepted("PUT", "/muster/backups/targets/disk", {"url": str(c.dir / "target"), "password": "a long password for tests"})
         apply(r, [app(name, cmd="echo 1 > data/a; exec sleep 1000", container=volume, backup={"to": "disk"}) for name in "ab"] + [app("c", container=volume)])
-        r.run("volume backup shop", 0, "The volume data of /shop/c is not saved")
+        r.run("volume backup shop", 0, "The volume shop/c:data is not saved")
         has([i["app"] for i in c.get("/muster/backups")["instances"] if i["backups"]], ["/shop/a", "/shop/b"], "both services have a backup")
         has([k["name"] for k in act(c, "delete")["kept"] if k["kind"] == "backup"], ["/shop/a", "/shop/b"], "the removal names the backups")
 
