@@ -395,8 +395,9 @@ static void hold_if_deleted(struct merge *m, const struct vf_entry *target)
 
 bool merge_is_edit(const struct merge_step *step, const char *target_hash)
 {
-    return step->outcome == MERGE_CHANGED && !is_equal(target_hash, VF_ABSENT) &&
-           !step->found->is_open && !may_be_database(step->found);
+    return step->outcome == MERGE_CHANGED && step->found != NULL &&
+           !is_equal(target_hash, VF_ABSENT) && !step->found->is_open &&
+           !may_be_database(step->found);
 }
 
 /* A conflict keeps everything in its directory, and the way to it. Otherwise a rollback
