@@ -129,7 +129,6 @@ static void read_overwrites(struct cli_folder_plan *p)
             }
         }
         if (path != NULL) {
-
             MU_VEC_PUSH(&p->merge.overwritten, path);
         }
     }

@@ -442,8 +442,8 @@ static void record_step(struct merge *m, size_t index)
     bool is_copy = is_there && !is_equal(e->was, now) && vf_is_content(now);
     /* A database that the service has changed stays changed. Otherwise, after a deploy
      * from the old server, the committed version would replace it. */
-    bool stays_changed =
-        is_copy && !wins && step->base != NULL && may_be_database(step->found);
+    bool stays_changed = is_copy && !wins && step->base != NULL && step->found != NULL &&
+                         may_be_database(step->found);
     if (step->outcome == MERGE_WRITE ||
         (step->outcome == MERGE_NOTHING && is_there && !stays_changed)) {
         e->is_seed |= !wins && (is_copy || (base->is_seed && is_as_sent(base, e->hash)));
