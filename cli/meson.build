@@ -21,6 +21,7 @@ cli_sources = files(
     'apply/origin_rules.c',
     'apply/outcome.c',
     'apply/planning.c',
+    'apply/readers.c',
     'apply/review.c',
     'apply/service_diff.c',
     'apply/sources.c',
@@ -280,7 +281,6 @@ cli_sources = files(
     'compose/unsent.c',
     'compose/up.c',
     'compose/version.c',
-    'volumes/awaited.c',
     'volumes/backups.c',
     'volumes/committed.c',
     'volumes/copy.c',
@@ -294,11 +294,10 @@ cli_sources = files(
     'volumes/orders.c',
     'volumes/origins.c',
     'volumes/owners.c',
-    'volumes/replaced.c',
     'volumes/scan.c',
     'volumes/selection.c',
+    'volumes/snapshots.c',
     'volumes/sources.c',
-    'volumes/staging.c',
     'volumes/titles.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []

@@ -9,6 +9,7 @@
 #include "cli/apply/holders.h"
 #include "cli/apply/outcome.h"
 #include "cli/apply/planning.h"
+#include "cli/apply/readers.h"
 #include "cli/apply/review.h"
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/apply/submission.h"
@@ -19,7 +20,7 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
-#include "cli/volumes/replaced.h"
+#include "cli/volumes/snapshots.h"
 
 static int plan_and_review(struct cli_applying *a, bool *out_files_differ)
 {
@@ -57,26 +58,14 @@ static int push_images(struct cli_applying *a)
 static int upload_folders(struct cli_applying *a)
 {
     const struct cli_stack *stack = &a->sources.stack;
-    size_t i;
-    const json_t *entry;
-    json_auto_t *jobs = json_array();
-    json_array_foreach (a->sources.jobs.jobs, i, entry) {
-        (void)json_array_append(jobs, json_object_get(entry, "job"));
-    }
-    /* The stepwise method stages nothing, because its stored jobs prove no release. */
-    if (a->method == &cli_submission) {
-        a->staging.users =
-            (struct cli_folder_users){json_object_get(stack->group, "apps"), jobs,
-                                      stack->cluster.apps, stack->cluster.jobs};
-    }
     /* An upload needs a new scan, because the user may have edited files during a build.
      */
     const struct cli_scans *scans = a->has_sent_files ? NULL : stack->scans;
-    int status =
-        cli_folders_bring(a->s, stack->folders, scans,
-                          (struct cli_permit){cli_turn_confirm, &a->turn}, &a->staging);
-    a->staging.users = (struct cli_folder_users){0};
-    return status;
+    json_decref(a->snapshots); /* of an attempt that has started over */
+    a->snapshots = json_array();
+    return cli_folders_bring(a->s, stack->folders, scans,
+                             (struct cli_permit){cli_turn_confirm, &a->turn},
+                             a->snapshots);
 }
 
 static int renew_preview(struct cli_applying *a)
@@ -142,18 +131,11 @@ static int attempt_until_settled(struct cli_applying *a)
     const bool is_project = s->project != NULL;
     s->attempt_lines = lines;
     s->earlier_lines = earlier;
-    size_t known = 0;
     int status;
     while ((status = attempt_change(a)) == CLI_START_OVER) {
-        bool adds_restarts = json_object_size(a->sources.repaired) > known;
-        if (is_project || adds_restarts) {
+        if (is_project) {
             (void)json_object_update(earlier, lines);
         }
-        /* Another command may have brought the files, and restarted their services. */
-        if (!adds_restarts && !a->has_sent_files) {
-            (void)json_object_clear(a->sources.repaired); /* it may be absent */
-        }
-        known = json_object_size(a->sources.repaired);
         cli_planning_forget(a);
     }
     s->attempt_lines = s->earlier_lines = NULL;
@@ -164,6 +146,10 @@ static int attempt_until_settled(struct cli_applying *a)
 static int confirm_release(struct cli_applying *a)
 {
     struct cli_session *s = a->s;
+    int status = cli_readers_restart(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
     if (!cli_has(&s->args, CLI_DETACH)) {
         const struct cli_dry_runs runs = cli_applying_dry_runs(a);
         cli_again_report(s, &runs);
@@ -172,7 +158,7 @@ static int confirm_release(struct cli_applying *a)
         cli_closing_run(s, &a->sources.stack);
     }
     cli_backups_check_targets(s, json_object_get(a->diff, "apps"));
-    int status = cli_gateways_confirm(s, a->sources.stack.group);
+    status = cli_gateways_confirm(s, a->sources.stack.group);
     if (status != CLI_DONE) {
         return status;
     }
@@ -208,7 +194,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     if (status == CLI_DONE) {
         status = confirm_release(&a);
     } else if (a.has_sent_files && status != CLI_UNREACHABLE) {
-        cli_replaced_report(s, a.sources.stack.folders);
+        cli_snapshots_report(s, a.sources.stack.folders);
     }
     if (status == CLI_FAILED || status == CLI_CONFLICT) {
         cli_submission_report_failure(s, a.release, NULL);
@@ -218,7 +204,8 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     cli_turn_release(&a.turn);
     json_decref(a.accepted);
     json_decref(a.steps.owed);
-    json_decref(a.staging.sealed);
+    json_decref(a.snapshots);
+    json_decref(a.changed_files);
     json_decref(a.result);
     free(a.release);
     return status;

@@ -85,24 +85,15 @@ static int show_plan_as_diff(struct cli_applying *a, int status, bool files_diff
     return status == CLI_DONE && differs ? CLI_DIFFERENT : status;
 }
 
-/* A further plan prints only its new warnings and files. */
 static int plan_and_show(struct cli_applying *a)
 {
-    struct cli_session *s = a->s;
-    json_auto_t *lines = json_object(), *earlier = json_object();
     bool files_differ = false;
-    int planned, checked;
-    s->attempt_lines = lines;
-    s->earlier_lines = earlier;
-    do {
-        (void)json_object_update(earlier, lines);
-        cli_planning_forget(a);
-        planned = cli_planning_run(a);
-        checked =
-            planned == CLI_DONE ? cli_planning_check_files(a, &files_differ) : CLI_DONE;
-    } while (checked == CLI_START_OVER);
-    s->attempt_lines = s->earlier_lines = NULL;
-    return planned == CLI_DONE ? show_plan_as_diff(a, checked, files_differ) : planned;
+    int status = cli_planning_run(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = cli_planning_check_files(a, &files_differ);
+    return show_plan_as_diff(a, status, files_differ);
 }
 
 int cli_diff(struct cli_session *s)
@@ -111,6 +102,7 @@ int cli_diff(struct cli_session *s)
     s->mode = CLI_MODE_COMPARE;
     int status = plan_and_show(&a);
     cli_planning_forget(&a);
+    json_decref(a.changed_files);
     cli_sources_release(&a.sources);
     return status;
 }

@@ -14,6 +14,7 @@
 #include "cli/output/service_name.h"
 #include "cli/projects/numbers.h"
 #include "cli/session.h"
+#include "cli/volumes/snapshots.h"
 #include "os/beyond_posix.h"
 
 json_t *cli_outcome_deployments(const json_t *answer)
@@ -232,7 +233,7 @@ int cli_outcome_await(struct cli_applying *a)
     json_auto_t *deployments = cli_outcome_deployments(answer);
     bool has_failed = cli_outcome_report_failed(a, answer);
     /* Without its files the deployment fails too, so the command still follows it. */
-    int placed = cli_staging_confirm(s, &a->staging);
+    int placed = cli_snapshots_confirm(s, a->snapshots);
     if (placed == CLI_INTERRUPTED || placed == CLI_UNREACHABLE) {
         cli_hint(s, "Stopped waiting. The leader continues the release.");
         return placed;

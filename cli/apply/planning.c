@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/apply/corrected.h"
+#include "cli/apply/readers.h"
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -139,13 +140,14 @@ int cli_planning_run(struct cli_applying *a)
 
 int cli_planning_check_files(struct cli_applying *a, bool *out_differ)
 {
-    struct cli_sources *all = &a->sources;
-    if (all->repaired == NULL) {
-        all->repaired = json_object();
+    const struct cli_stack *stack = &a->sources.stack;
+    if (a->changed_files == NULL) {
+        a->changed_files = json_object();
     }
-    size_t known = json_object_size(all->repaired);
-    const struct cli_folder_check how = {all->stack.scans, all->repaired, a->is_diff};
-    int status = cli_folders_check(a->s, all->stack.folders, how, out_differ);
-    return status == CLI_DONE && json_object_size(all->repaired) > known ? CLI_START_OVER
-                                                                         : status;
+    const struct cli_folder_check how = {stack->scans, a->changed_files, a->is_diff};
+    int status = cli_folders_check(a->s, stack->folders, how, out_differ);
+    if (status == CLI_DONE) {
+        cli_readers_announce(a);
+    }
+    return status;
 }

@@ -385,9 +385,8 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
         }
         return CLI_DONE;
     }
-    const struct cli_replanning again = {g->out->restarting, g->out->repaired};
     int status = cli_compose_read(g->s, paths, count, &g->out->images, g->out->inputs,
-                                  again, &g->out->stack);
+                                  g->out->restarting, &g->out->stack);
     if (status == CLI_DONE) {
         cli_job_list_take(&g->out->jobs, g->out->stack.group, NULL);
         (void)json_array_append(g->out->definitions, g->out->stack.group);
@@ -512,5 +511,4 @@ void cli_sources_release(struct cli_sources *all)
     forget_definitions(all);
     cli_images_release(&all->images);
     json_decref(all->inputs);
-    json_decref(all->repaired);
 }

@@ -23,7 +23,6 @@ struct cli_sources { /* zeroed: none */
     struct cli_images images;
     json_t *inputs;           /* for cli_compose_read() */
     const json_t *restarting; /* the same; borrowed */
-    json_t *repaired;         /* the same; owned, or NULL */
     MU_VEC(struct cli_source_file *) files;
 };
 

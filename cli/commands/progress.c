@@ -25,7 +25,7 @@
 #include "cli/output/status_line.h"
 #include "cli/projects/numbers.h"
 #include "cli/session.h"
-#include "cli/volumes/replaced.h"
+#include "cli/volumes/snapshots.h"
 #include "system/clock.h"
 
 enum {
@@ -491,7 +491,7 @@ static int report_app(struct follow *f)
         }
     } else if (failure != NULL || f->has_ended) {
         status = report_failure(f, failure);
-    } else if (!cli_replaced_confirm(f->s, f->before, f->after)) {
+    } else if (!cli_snapshots_have_followed(f->s, f->before, f->after)) {
         status = CLI_FAILED;
         if (f->s->wants_json) {
             print_result(f, "incomplete");

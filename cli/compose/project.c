@@ -75,7 +75,7 @@ int verb_translate(struct verb *v,
     }
     json_auto_t *silence = shows_warnings ? NULL : json_object();
     int status = cli_compose_read(v->s, paths.v, paths.count, images, v->wishes.inputs,
-                                  (struct cli_replanning){.restarting = silence}, out);
+                                  silence, out);
     MU_VEC_RELEASE(&paths);
     return status;
 }

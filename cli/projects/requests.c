@@ -17,7 +17,7 @@
 #include "cli/output/service_name.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "cli/volumes/replaced.h"
+#include "cli/volumes/snapshots.h"
 #include "containers/images/pins.h"
 #include "system/clock.h"
 
@@ -251,7 +251,8 @@ static bool confirm_project_folders(struct cli_session *s, const json_t *plan)
     const json_t *step;
     bool are_back = true;
     json_array_foreach (json_object_get(plan, "steps"), i, step) {
-        are_back &= cli_replaced_confirm(s, NULL, json_object_get(step, "folders"));
+        are_back &=
+            cli_snapshots_have_followed(s, NULL, json_object_get(step, "folders"));
     }
     return are_back;
 }

@@ -67,7 +67,6 @@ struct cmp_apps {
     const struct cmp_node *inactive;   /* see struct cmp_project */
     const struct cmp_cluster *cluster; /* that of `out` */
     const json_t *restarting;          /* see struct cmp_request */
-    const json_t *repaired;            /* the same */
     const struct cmp_wishes *wishes;
     const char *one_off; /* see struct cmp_wishes */
     struct cli_stack *out;

@@ -213,7 +213,7 @@ static int read_stack(struct cli_session *s,
                       size_t count,
                       struct cli_images *images,
                       json_t *inputs,
-                      struct cli_replanning again,
+                      const json_t *restarting,
                       struct cli_stack *out)
 {
     const char *form = cli_value(&s->args, CLI_NETWORK);
@@ -234,8 +234,7 @@ static int read_stack(struct cli_session *s,
                                     images != NULL ? &packer : NULL};
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
-        .restarting = again.restarting,
-        .repaired = again.repaired,
+        .restarting = restarting,
         .is_brief = s->is_brief,
         .renames_volumes = cli_skips_guard(&s->args, GUARD_VOLUME_NAMES),
         .keeps_mount_data = cli_has(&s->args, CLI_KEEP_MOUNT_DATA),
@@ -265,7 +264,7 @@ static int read_stack(struct cli_session *s,
     const json_t *nothing;
     cmp_translate(&world, &request, images != NULL, &result);
     result.stack.scans = local.scans;
-    if (choice.status != CLI_DONE || again.restarting != NULL) {
+    if (choice.status != CLI_DONE || restarting != NULL) {
         /* They may be of the wrong form, or the first call has printed them. */
         (void)json_object_clear(result.warnings);
     }
@@ -274,7 +273,7 @@ static int read_stack(struct cli_session *s,
         cli_error(s, "%s", message);
     }
     int status = result.stack.group != NULL ? choice.status : CLI_FAILED;
-    if (status == CLI_DONE && again.restarting == NULL) {
+    if (status == CLI_DONE && restarting == NULL) {
         print_notes(s, &result);
         status = cmp_choice_review(&choice, result.stack.group);
     }
@@ -297,11 +296,11 @@ int cli_compose_read(struct cli_session *s,
                      size_t count,
                      struct cli_images *images,
                      json_t *inputs,
-                     struct cli_replanning again,
+                     const json_t *restarting,
                      struct cli_stack *out)
 {
     s->has_compose = true;
-    return read_stack(s, paths, count, images, inputs, again, out);
+    return read_stack(s, paths, count, images, inputs, restarting, out);
 }
 
 /* `muster apply` asks the gateways instead, but only for a Compose file. */
@@ -333,8 +332,7 @@ int cli_convert(struct cli_session *s)
         }
     }
     struct cli_stack stack;
-    int status = read_stack(s, paths.v, paths.count, NULL, NULL,
-                            (struct cli_replanning){0}, &stack);
+    int status = read_stack(s, paths.v, paths.count, NULL, NULL, NULL, &stack);
     MU_VEC_RELEASE(&paths);
     if (status != CLI_DONE) {
         return status;

@@ -11,25 +11,20 @@
 struct cli_images;
 struct cli_session;
 
-/* What earlier plans have found: see struct cmp_request. Zeroed for the first one. */
-struct cli_replanning {
-    const json_t *restarting; /* with it, the call prints only errors */
-    const json_t *repaired;
-};
-
 /* Whether the document of a file is Compose's, and not a definition. */
 bool cli_is_compose(const json_t *document);
 /* Read the files as one project, with the session's --name, --env-file, --profile
  * and --network. It asks the masters for the project's form, and builds into `images`.
  * Prints warnings and errors, and returns the exit status. On success, the caller
  * releases `out`. The object `inputs` remembers the files for a further call, because a
- * pipe can be read only once. */
+ * pipe can be read only once. With `restarting` (struct cmp_request), the call prints
+ * only errors. */
 int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
                      struct cli_images *images,
                      json_t *inputs,
-                     struct cli_replanning again,
+                     const json_t *restarting,
                      struct cli_stack *out);
 
 int cli_convert(struct cli_session *s);

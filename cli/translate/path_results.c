@@ -1,11 +1,9 @@
 /* See path_results.h. */
 #include "cli/translate/path_results.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
-#include "base/parse.h"
 #include "cli/fields.h"
 #include "cli/translate/blobs.h"
 #include "cli/translate/carried.h"
@@ -17,8 +15,7 @@
 
 enum { NAMED_IGNORED_MAX = 5 };
 
-/* Begins a label that counts the deploys which have written a path's files although its
- * files label stayed the same. */
+/* Begins a label that version 0.6.0 has stored. It means nothing. */
 #define LABEL_REPAIRS "MUSTER_COMPOSE_REPAIRS_"
 
 #define IMPORT_ADVICE                                                                    \
@@ -177,6 +174,12 @@ void cmp_path_write_store(struct path_plan *p, struct local_path *path)
     store->kind = described_kind(path->root);
     cmp_put_text(p->r, store->labels, cmp_path_label(p, CMP_LABEL_PATH, path),
                  kind_text(p, path));
+    const char *repairs = cmp_path_label(p, LABEL_REPAIRS, path);
+    const json_t *keeper = cmp_store_keeper(p->all, store->name, NULL);
+    if (json_object_get(json_object_get(keeper, "labels"), repairs) != NULL) {
+        cmp_put_text(p->r, store->labels, repairs,
+                     cli_text(json_object_get(keeper, "labels"), repairs));
+    }
     if (path != path->root || (path->kind == PATH_DATA && !needs_frame(path)) ||
         path->order == NULL) {
         return;
@@ -190,7 +193,7 @@ void cmp_path_write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "source", json_string(path->key));
     cmp_json_set(path->order, "labels", json_object());
     cmp_json_set(path->order, "before", json_object());
-    cmp_json_set(path->order, "deployed", json_object());
+    cmp_json_set(path->order, "mounted", json_object());
     cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     /* The service may rely on the owner that the agent has given the volume. */
@@ -273,45 +276,14 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
     cmp_json_set(json_object_get(a->json, "labels"), label, json_incref(hash));
 }
 
-/* The files label cannot restart a service if only the volume's files were outdated. A
- * holder stores the count before the files are written. So the restart stays due if the
- * command is interrupted, or leaves a service out. */
-static void label_repairs(struct path_plan *p,
-                          struct cmp_app *a,
-                          const struct local_path *path,
-                          const char *below)
+/* Dropping the label would restart the service. */
+static void
+keep_repairs_label(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
 {
-    const char *files_label = cmp_path_label(p, PLUG_LABEL_FILES, path);
     const char *label = cmp_path_label(p, LABEL_REPAIRS, path);
-    const json_t *order = path->root->order;
-    const json_t *hash = json_object_get(json_object_get(order, "labels"), files_label);
-    const json_t *app;
-    uint64_t count = 0, stored;
-    size_t i;
-    json_array_foreach (p->all->cluster->apps, i, app) {
-        const json_t *labels = json_object_get(app, "labels");
-        if (mu_parse_u64(cli_text(labels, label), &stored, NULL) == 0 && stored > count) {
-            count = stored;
-        }
-        if (json_equal(json_object_get(labels, files_label), hash)) {
-            cmp_json_set(json_object_get(order, "deployed"), files_label,
-                         json_string(below));
-        }
-    }
-    count += json_object_get(p->all->repaired, files_label) != NULL;
-    if (count == 0) {
-        return;
-    }
-    const char *text = mu_arena_printf(&p->r->arena, "%" PRIu64, count);
-    struct cmp_store *store = store_of(p, path);
-    if (json_is_true(
-            json_object_get(cmp_store_keeper(p->all, store->name, NULL), "holdsOnly"))) {
-        cmp_put_text(p->r, store->labels, label, text);
-    }
-    /* A job reads the files at each run. */
-    if (!a->is_job) {
-        cmp_json_set(json_object_get(a->json, "labels"), label, json_string(text));
-    }
+    (void)json_object_set(
+        json_object_get(a->json, "labels"), label,
+        json_object_get(json_object_get(cmp_stored(p->all, a), "labels"), label));
 }
 
 /* Record that git tracks nothing in a directory of data, for review_data(). That is not
@@ -366,7 +338,10 @@ static void mount_path(struct path_plan *p,
         }
         if (path->kind != PATH_DATA) {
             label_files(p, a, path);
-            label_repairs(p, a, path, below);
+            keep_repairs_label(p, a, path);
+            (void)json_object_set_new(json_object_get(path->root->order, "mounted"),
+                                      cmp_path_label(p, PLUG_LABEL_FILES, path),
+                                      json_string(below));
         } else {
             label_data(p, a, path);
         }

@@ -41,9 +41,8 @@ static char *route_of_end(const struct cli_end *e)
         mu_auto_free char *folder = cli_encode(e->folder);
         return mu_xasprintf("/muster/tasks/%s/copy?folder=%s", id, folder);
     }
-    if (e->stage != 0) {
-        return mu_xasprintf("/muster/volumes/%s/files?stage=%lld", id,
-                            (long long)e->stage);
+    if (e->shelved != NULL) {
+        return mu_xasprintf("/muster/volumes/%s/files?%s", id, e->shelved);
     }
     return mu_xasprintf("/muster/volumes/%s/files?idle=%d", id, e->must_be_idle);
 }
@@ -211,6 +210,12 @@ append_to_part(struct cli_end *e, struct vf_entry *piece, const char *data, size
         piece->offset += (int64_t)piece->len;
         done += piece->len;
     } while (done < len && e->status == CLI_DONE);
+}
+
+int cli_end_append(struct cli_end *e, struct vf_entry *piece, const struct mu_buf *bytes)
+{
+    append_to_part(e, piece, mu_buf_str(bytes), bytes->len);
+    return e->status;
 }
 
 int cli_end_write(struct cli_end *e, struct vf_entry file, const struct mu_buf *bytes)

@@ -28,11 +28,11 @@ struct cli_end {
     const json_t *volume;  /* a row of /muster/volumes */
     const char *download;  /* if it is not NULL, the end is this route (downloads.h) */
     const char *task; /* if it is not NULL, `folder` is in the container of this task */
-    int64_t stage; /* if it is not 0, the end is this stage of the volume (staging.h) */
-    bool must_be_idle; /* no task may use the volume */
-    bool only_warns;   /* if one does */
-    bool is_optional;  /* a missing right prints no error */
-    bool is_forbidden; /* and sets this */
+    const char *shelved; /* NULL, or the query that names a part of the volume's shelf */
+    bool must_be_idle;   /* no task may use the volume */
+    bool only_warns;     /* if one does */
+    bool is_optional;    /* a missing right prints no error */
+    bool is_forbidden;   /* and sets this */
     bool is_in_use, has_lost_owners;
     struct cli_permit permit;
     int status;
@@ -65,6 +65,8 @@ int cli_end_list(struct cli_end *e, const char *path, struct cli_entries *out);
 int cli_end_tidy(struct cli_end *e);
 /* A new name for a part, because two users may copy at once. The end owns it. */
 const char *cli_end_part(struct cli_end *e);
+/* Append to the part that `piece` names, and advance piece->offset. */
+int cli_end_append(struct cli_end *e, struct vf_entry *piece, const struct mu_buf *bytes);
 /* Write a file with these bytes. */
 int cli_end_write(struct cli_end *e, struct vf_entry file, const struct mu_buf *bytes);
 /* Create `entry` at `to`. A file's content comes from `path` of `from`. */

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/mounts/manifest.h"
+#include "apps/mounts/moves.h"
 #include "base/alloc.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -40,15 +42,10 @@ static int read_record(struct cli_folder_plan *p)
         (void)mu_buf_append(&p->record, got.v->data, got.v->len);
     }
     MU_VEC_RELEASE(&got);
-    /* A damaged record is safe: a file without an entry is never overwritten. */
-    const char *at = mu_buf_str(&p->record), *end = at + p->record.len;
-    for (struct vf_entry e; vf_decode(&at, end, &e);) {
-        e.is_seed &= !is_read_only_folder(p);
-        if (!cli_scan_skips(p->folder, e.path)) {
-            MU_VEC_PUSH(&p->sent, e);
-        }
+    (void)manifest_decode(&p->record, &p->sent); /* only the agent reads the version */
+    for (size_t i = 0; i < p->sent.count; i++) {
+        p->sent.v[i].is_seed &= !is_read_only_folder(p);
     }
-    cli_entries_sort(&p->sent);
     return status;
 }
 
@@ -75,6 +72,12 @@ static int check_whether_new(struct cli_folder_plan *p)
 }
 
 /* ---- the target ---- */
+
+static struct merge_entries scanned_entries(const struct cli_folder_plan *p)
+{
+    return (struct merge_entries){.v = p->scan->entries.v,
+                                  .count = p->scan->entries.count};
+}
 
 /* The rest of `path` below `directory`, or NULL if it is elsewhere. */
 static const char *rest_below(const char *directory, const char *path)
@@ -116,11 +119,12 @@ static void read_overwrites(struct cli_folder_plan *p)
         const struct cli_option_value *given = &p->s->args.values.v[i];
         const char *path =
             given->option == CLI_OVERWRITE_PATH ? overwritten_path(p, given->text) : NULL;
-        const struct cli_entries *const lists[] = {&p->scan->entries, &p->sent};
+        const struct merge_entries scanned = scanned_entries(p);
+        const struct merge_entries *const lists[] = {&scanned, &p->sent};
         for (size_t k = 0; path != NULL && k < MU_COUNT_OF(lists); k++) {
             for (size_t at = 0; at < lists[k]->count; at++) {
                 const char *file = lists[k]->v[at].path;
-                if (rest_below(path, file) != NULL &&
+                if (rest_below(path, file) != NULL && !cli_scan_skips(p->folder, file) &&
                     !cli_scan_only_fills(p->scan, p->folder, file)) {
                     (void)json_object_set_new_nocheck(p->overwrites, given->text,
                                                       json_true());
@@ -136,13 +140,14 @@ static void read_overwrites(struct cli_folder_plan *p)
 
 /* Only untracked files count, because even a fresh clone has a placeholder. */
 static bool has_file_below(const struct cli_folder_plan *p,
-                           const struct cli_entries *all,
+                           const struct merge_entries *all,
                            const char *directory)
 {
     for (size_t i = 0; i < all->count; i++) {
         const struct vf_entry *e = &all->v[i];
         if (e->kind != VF_DIRECTORY && rest_below(directory, e->path) != NULL &&
-            !e->is_tracked && json_object_get(p->scan->tracked, e->path) == NULL) {
+            !cli_scan_skips(p->folder, e->path) && !e->is_tracked &&
+            json_object_get(p->scan->tracked, e->path) == NULL) {
             return true;
         }
     }
@@ -163,7 +168,8 @@ static void read_listed(struct cli_folder_plan *p)
         MU_VEC_PUSH(&p->merge.listed, path);
         bool exists =
             path[0] == '\0' || cli_entries_find(&p->scan->entries, path) != NULL;
-        if (!has_file_below(p, &p->scan->entries, path) &&
+        const struct merge_entries scanned = scanned_entries(p);
+        if (!has_file_below(p, &scanned, path) &&
             (!exists || has_file_below(p, &p->sent, path))) {
             p->missing = path;
         }
@@ -191,9 +197,17 @@ static void copy_git_marks(const struct cli_folder_plan *p,
     to->is_extra = from->is_extra && keeps_git_marks(p);
 }
 
+/* Not for a script, because a shell reads it while it runs. */
+static bool is_written_in_place(const struct cli_folder_plan *p, const struct vf_entry *e)
+{
+    const char *ending = strrchr(e->path, '.');
+    return json_object_get(json_object_get(p->folder, "writtenFiles"), e->path) != NULL &&
+           (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
+}
+
 static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
 {
-    const struct vf_entry *sent = cli_entries_find(&p->sent, e.path);
+    const struct vf_entry *sent = merge_find(&p->sent, e.path);
     bool is_file = e.kind != VF_DIRECTORY, is_listed = is_listed_path(p, e.path);
     e.is_fill = is_file && cli_scan_only_fills(p->scan, p->folder, e.path);
     e.is_seed = is_file && !is_listed && !is_read_only_folder(p) &&
@@ -205,6 +219,7 @@ static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
         copy_git_marks(p, &e, sent);
     }
     e.is_extra |= e.is_fill;
+    e.is_in_place = is_written_in_place(p, &e);
     cli_owner_apply(p->folder, &e);
     MU_VEC_PUSH(&p->merge.target, e);
 }
@@ -212,6 +227,7 @@ static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
 static void add_deletion(struct cli_folder_plan *p, struct vf_entry e)
 {
     vf_set_hash(e.hash, VF_ABSENT);
+    e.is_fill = false;
     MU_VEC_PUSH(&p->merge.target, e);
 }
 
@@ -223,7 +239,8 @@ static void add_deletions(struct cli_folder_plan *p)
     struct cli_entries untracked = {0};
     for (size_t i = 0; p->scan->file_count > 0 && i < p->sent.count; i++) {
         const struct vf_entry *e = &p->sent.v[i];
-        if (cli_entries_find(&p->scan->entries, e->path) != NULL) {
+        if (cli_entries_find(&p->scan->entries, e->path) != NULL ||
+            cli_scan_skips(p->folder, e->path)) {
             continue;
         }
         bool is_here = !cli_scan_omits(p->scan, e->path);
@@ -247,30 +264,32 @@ static void choose_target(struct cli_folder_plan *p)
         add_scanned(p, p->scan->entries.v[i]);
     }
     add_deletions(p);
-    cli_entries_sort(
-        &(struct cli_entries){.v = p->merge.target.v, .count = p->merge.target.count});
+    merge_sort(&p->merge.target);
     for (size_t i = 0; i < p->sent.count; i++) {
-        if (merge_find(&p->merge.target, p->sent.v[i].path) == NULL) {
-            MU_VEC_PUSH(&p->kept, p->sent.v[i]);
+        struct vf_entry e = p->sent.v[i];
+        if (merge_find(&p->merge.target, e.path) != NULL) {
+            continue;
         }
+        if (!cli_scan_skips(p->folder, e.path)) {
+            MU_VEC_PUSH(&p->kept, e);
+            continue;
+        }
+        /* The path has become data. Without its entry, the agent would delete it. */
+        e.is_fill = e.is_extra = true;
+        e.is_tracked = e.is_listed = false;
+        MU_VEC_PUSH(&p->next, e);
     }
 }
 
 /* ---- the volume ---- */
 
-static bool has_same_rights(const struct vf_entry *a, const struct vf_entry *b)
-{
-    return ((a->mode ^ b->mode) & 0777) == 0 && a->uid == b->uid && a->gid == b->gid;
-}
-
 /* The merge itself reads only what the release changes. */
 static void add_own_questions(struct cli_folder_plan *p)
 {
-    for (size_t i = 0; i < p->merge.target.count; i++) {
-        const struct vf_entry *e = &p->merge.target.v[i],
-                              *sent = cli_entries_find(&p->sent, e->path);
-        if (sent != NULL && ((p->reads_all && !e->is_fill) || !has_same_rights(e, sent) ||
-                             sent->offset != (e->mode & S_IXUSR))) {
+    moves_ask(&p->merge);
+    for (size_t i = 0; p->reads_all && i < p->merge.target.count; i++) {
+        const struct vf_entry *e = &p->merge.target.v[i];
+        if (!e->is_fill && merge_find(&p->sent, e->path) != NULL) {
             merge_ask(&p->merge, e->path);
         }
     }
@@ -312,14 +331,14 @@ ask_volume(struct cli_folder_plan *p, const struct vf_entry *questions, size_t c
 static int run_merge(struct cli_folder_plan *p)
 {
     const struct merge_entries *questions = &p->merge.questions;
+    bool is_empty = p->merge.is_new && p->sent.count == 0;
     int status = CLI_DONE;
     while (status == CLI_DONE && !merge_decide(&p->merge)) {
-        for (size_t i = 0; p->remote->volume == NULL && i < questions->count; i++) {
+        for (size_t i = 0; is_empty && i < questions->count; i++) {
             merge_learn(&p->merge, &questions->v[i],
                         (struct vf_entry){.kind = VF_OTHER, .hash = VF_ABSENT});
         }
-        for (size_t i = 0;
-             p->remote->volume != NULL && status == CLI_DONE && i < questions->count;
+        for (size_t i = 0; !is_empty && status == CLI_DONE && i < questions->count;
              i += QUESTIONS_MAX) {
             size_t left = questions->count - i;
             status = ask_volume(p, questions->v + i,
@@ -331,71 +350,13 @@ static int run_merge(struct cli_folder_plan *p)
 
 /* ---- owners, modes and moves ---- */
 
-static void copy_rights(struct vf_entry *to, const struct vf_entry *from)
+static bool is_checkout_noise(const void *arg,
+                              const struct vf_entry *wanted,
+                              const struct vf_entry *found)
 {
-    to->mode = from->mode;
-    to->uid = from->uid;
-    to->gid = from->gid;
-}
-
-/* Whether the project has changed the path's owner or mode, and no service has. What
- * differs between two checkouts of one commit does not count. */
-static bool has_new_rights(const struct cli_folder_plan *p,
-                           const struct vf_entry *e,
-                           const struct merge_step *step,
-                           const struct stat *checkout)
-{
-    const struct vf_entry *sent = step->base, *v = step->found;
-    if (sent == NULL || v == NULL || (sent->mode == 0 && !is_read_only_folder(p)) ||
-        e->kind == VF_LINK || v->kind != e->kind || has_same_rights(e, sent) ||
-        has_same_rights(e, v)) {
-        return false;
-    }
-    bool is_of_checkout = e->uid == checkout->st_uid && e->gid == checkout->st_gid;
-    bool is_untouched = has_same_rights(v, sent) || is_read_only_folder(p);
-    return is_untouched && !(is_of_checkout && cli_mode_may_stay(v->mode, e->mode));
-}
-
-/* Not for a script, because a shell reads it while it runs. */
-static bool is_written_in_place(const struct cli_folder_plan *p, const struct vf_entry *e)
-{
-    const char *ending = strrchr(e->path, '.');
-    return json_object_get(json_object_get(p->folder, "writtenFiles"), e->path) != NULL &&
-           (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
-}
-
-static void plan_move(struct cli_folder_plan *p,
-                      struct vf_entry *e,
-                      const struct merge_step *step,
-                      const struct stat *checkout)
-{
-    const struct vf_entry *sent = step->base, *v = step->found != NULL ? step->found : e;
-    const struct vf_entry *known = sent != NULL && sent->mode != 0 ? sent : e;
-    e->is_in_place = is_written_in_place(p, e);
-    e->is_seed &= !is_read_only_folder(p);
-    e->offset = sent != NULL ? sent->offset : e->mode;
-    bool has_new_mode = e->kind == VF_FILE && ((e->offset ^ e->mode) & S_IXUSR) != 0;
-    bool gets_rights = has_new_rights(p, e, step, checkout);
-    bool is_there = is_hash(v->hash, e->hash) && !is_hash(e->hash, VF_ABSENT);
-    if (step->outcome != MERGE_WRITE && !(is_there && (has_new_mode || gets_rights))) {
-        /* The manifest keeps the rights that were sent, unless the new ones are there. */
-        copy_rights(e, has_new_mode || has_same_rights(e, v) ? e : known);
-        return;
-    }
-    struct vf_entry move = *e;
-    vf_set_hash(move.was, is_hash(v->hash, VF_BLOCKED) ? VF_ABSENT : v->hash);
-    move.is_extra = move.is_tracked = move.is_listed = move.is_seed = move.is_open =
-        move.is_text = false;
-    /* For a new mode or owner, no service must lose a file that it has open. */
-    move.is_in_place |= is_there;
-    if (v->kind == e->kind && !gets_rights) {
-        /* The service may have taken the file over. */
-        move.uid = v->uid;
-        move.gid = v->gid;
-        e->uid = known->uid;
-        e->gid = known->gid;
-    }
-    MU_VEC_PUSH(&p->moves, move);
+    const struct stat *checkout = arg;
+    return wanted->uid == checkout->st_uid && wanted->gid == checkout->st_gid &&
+           cli_mode_may_stay(found->mode, wanted->mode);
 }
 
 /* The entry stays, so that the checkout that has the file can still update it, or can
@@ -427,6 +388,31 @@ static void plan_kept(struct cli_folder_plan *p, struct vf_entry *e)
         e->is_extra |= e->is_tracked || e->is_listed;
         e->is_tracked = e->is_listed = false;
     }
+    e->is_fill = !e->is_tracked && !e->is_listed && !is_read_only_folder(p);
+}
+
+static void write_next(struct cli_folder_plan *p)
+{
+    for (size_t i = 0; i < p->merge.target.count; i++) {
+        struct vf_entry e = p->merge.target.v[i];
+        e.is_seed &= !is_read_only_folder(p);
+        /* This is a deletion that the merge has spared. */
+        e.is_fill |= cli_entries_find(&p->scan->entries, e.path) == NULL;
+        e.time_s = 0;
+        MU_VEC_PUSH(&p->next, e);
+    }
+    for (size_t i = 0; i < p->kept.count; i++) {
+        MU_VEC_PUSH(&p->next, p->kept.v[i]);
+    }
+    merge_sort(&p->next);
+    json_t *listed = json_array();
+    for (size_t i = 0; i < p->merge.listed.count; i++) {
+        (void)json_array_append_new(listed, json_string(p->merge.listed.v[i]));
+    }
+    json_auto_t *about =
+        json_pack("{s:O*, s:o, s:b}", "labels", json_object_get(p->folder, "labels"),
+                  "listed", listed, "readOnly", is_read_only_folder(p));
+    p->about = json_dumps(about, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
 int cli_folder_plan_make(struct cli_folder_plan *p)
@@ -441,7 +427,7 @@ int cli_folder_plan_make(struct cli_folder_plan *p)
     if (status != CLI_DONE) {
         return status;
     }
-    p->merge.base = (struct merge_entries){.v = p->sent.v, .count = p->sent.count};
+    p->merge.base = p->sent;
     read_listed(p);
     choose_target(p);
     add_own_questions(p);
@@ -451,47 +437,21 @@ int cli_folder_plan_make(struct cli_folder_plan *p)
     }
     struct stat checkout = {0};
     (void)stat(cli_text(p->folder, "project"), &checkout); /* or else it is root's */
-    for (size_t i = 0; i < p->merge.target.count; i++) {
-        plan_move(p, &p->merge.target.v[i], &p->merge.steps[i], &checkout);
-    }
+    moves_plan(
+        &p->merge,
+        &(struct moves_rules){is_read_only_folder(p), is_checkout_noise, &checkout},
+        &p->moves);
     for (size_t i = 0; i < p->kept.count; i++) {
         plan_kept(p, &p->kept.v[i]);
     }
     for (size_t i = 0; keeps_git_marks(p) && !is_read_only_folder(p) && i < p->sent.count;
          i++) {
         const struct vf_entry *e = &p->sent.v[i];
-        p->lacks_git |=
-            (e->is_tracked || e->is_listed || e->is_extra) && p->moves.count > 0;
+        p->lacks_git |= (e->is_tracked || e->is_listed || e->is_extra) &&
+                        p->moves.count > 0 && !cli_scan_skips(p->folder, e->path);
     }
+    write_next(p);
     return CLI_DONE;
-}
-
-void cli_folder_plan_encode(const struct cli_folder_plan *p,
-                            bool is_done,
-                            struct mu_buf *out)
-{
-    const struct merge_entries *target = &p->merge.target;
-    MU_AUTO_BUF(extras, VF_ANSWER_MAX);
-    for (size_t i = 0; i < target->count + p->kept.count; i++) {
-        const struct vf_entry *e =
-            i < target->count ? &target->v[i] : &p->kept.v[i - target->count];
-        struct vf_entry line = {.kind = e->kind,
-                                .path = e->path,
-                                .is_in_place = e->is_in_place,
-                                .is_extra = e->is_extra,
-                                .is_tracked = e->is_tracked,
-                                .is_listed = e->is_listed,
-                                .is_seed = e->is_seed,
-                                .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
-        const struct vf_entry *sent = cli_entries_find(&p->sent, e->path);
-        copy_rights(&line, is_done || sent == NULL ? e : sent);
-        vf_set_hash(line.hash, e->hash);
-        vf_set_hash(line.was, is_done ? e->hash : e->was);
-        if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
-            vf_encode(&line, e->is_extra ? &extras : out);
-        }
-    }
-    (void)mu_buf_append(out, mu_buf_str(&extras), extras.len);
 }
 
 void cli_folder_plan_release(struct cli_folder_plan *p)
@@ -504,5 +464,7 @@ void cli_folder_plan_release(struct cli_folder_plan *p)
     MU_VEC_RELEASE(&p->kept);
     MU_VEC_RELEASE(&p->leftovers);
     MU_VEC_RELEASE(&p->moves);
+    MU_VEC_RELEASE(&p->next);
+    free(p->about);
     mu_buf_release(&p->record);
 }

@@ -1,11 +1,6 @@
 /* Plans what a deploy changes in the volume of one directory. It selects the release's
  * files from the scan, has apps/mounts/merge.h compare them with the volume, and adds
- * owners and modes. It changes nothing and prints only errors of requests.
- *
- * In the manifest CLI_SENT, `was` is the version that was sent last, and `hash` the one
- * that is on its way. They are equal when a deploy is done. `mode`, `uid` and `gid` are
- * those that were sent last, and `offset` has the bit S_IXUSR. Version 0.3.0 writes 0
- * there. */
+ * owners and modes. It changes nothing and prints only errors of requests. */
 #ifndef MU_CLI_VOLUMES_FOLDER_PLAN_H
 #define MU_CLI_VOLUMES_FOLDER_PLAN_H
 
@@ -23,11 +18,13 @@ struct cli_folder_plan {
 
     struct mu_buf record; /* the manifest, as the volume has it */
     char record_hash[VF_HASH_SIZE];
-    struct cli_entries sent;
+    struct merge_entries sent;
     struct merge merge;
-    struct cli_entries kept;      /* the entries of paths that are not in merge.target */
+    struct merge_entries kept;    /* the entries of paths that are not in merge.target */
     struct cli_entries leftovers; /* those of them that the user may expect to go */
-    struct cli_entries moves;     /* the orders for the paths that change */
+    struct merge_entries moves;   /* see apps/mounts/moves.h */
+    struct merge_entries next;    /* the next manifest (apps/mounts/manifest.h) */
+    char *about;                  /* its JSON text */
     const char *missing;          /* a listed path that this checkout lacks, or NULL */
     bool lacks_git;               /* a change without git, after a deploy with it */
 };
@@ -35,10 +32,6 @@ struct cli_folder_plan {
 /* Returns an exit status, which is CLI_DONE in spite of conflicts. The caller releases
  * the plan in any case. */
 int cli_folder_plan_make(struct cli_folder_plan *p);
-/* The manifest to write before the moves, or after them. */
-void cli_folder_plan_encode(const struct cli_folder_plan *p,
-                            bool is_done,
-                            struct mu_buf *out);
 void cli_folder_plan_release(struct cli_folder_plan *p);
 
 #endif

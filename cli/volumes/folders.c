@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/mounts/manifest.h"
+#include "apps/mounts/moves.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -12,7 +14,7 @@
 #include "cli/session.h"
 #include "cli/volumes/folder_report.h"
 #include "cli/volumes/owners.h"
-#include "cli/volumes/replaced.h"
+#include "cli/volumes/snapshots.h"
 
 struct folder_sync {
     struct cli_session *s;
@@ -20,9 +22,9 @@ struct folder_sync {
     const struct cli_scans *earlier_scans;
     struct cli_scan *scan;
     struct cli_end remote;
-    struct cli_stage stage;
+    json_t *sent; /* see cli_folders_bring() */
     struct cli_folder_plan plan;
-    json_t *repaired; /* see struct cli_folder_check */
+    json_t *changed; /* see struct cli_folder_check */
 };
 
 static bool is_hash(const char *a, const char *b)
@@ -48,19 +50,13 @@ static int make_plan(struct folder_sync *y)
 }
 
 /* The write fails if another apply has written the record since this one saw it. */
-static int write_record(struct folder_sync *y, bool is_done)
+static int write_record(struct folder_sync *y, const struct mu_buf *bytes)
 {
-    MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
-    cli_folder_plan_encode(&y->plan, is_done, &bytes);
-    if (y->plan.moves.count == 0 && bytes.len == y->plan.record.len &&
-        memcmp(mu_buf_str(&bytes), mu_buf_str(&y->plan.record), bytes.len) == 0) {
-        return CLI_DONE;
-    }
     struct cli_entries got = {0};
     struct vf_entry file = {
         .kind = VF_FILE, .mode = 0600, .uid = -1, .gid = -1, .path = CLI_SENT};
     memcpy(file.was, y->plan.record_hash, VF_HASH_SIZE);
-    (void)cli_end_write(&y->remote, file, &bytes);
+    (void)cli_end_write(&y->remote, file, bytes);
     file.kind = VF_STAT;
     if (cli_end_ask(&y->remote, &file, &got) == CLI_DONE) {
         memcpy(y->plan.record_hash, got.v->hash, VF_HASH_SIZE);
@@ -85,61 +81,52 @@ static void give_top(struct folder_sync *y)
     MU_VEC_RELEASE(&there);
 }
 
-static int upload_directly(struct folder_sync *y)
+/* Do what the agent's merge would do. The manifest first names both versions of each
+ * file, so that a later deploy can tell an interrupted one from the service's work. */
+static int upload_directly(struct folder_sync *y, const struct mu_buf *manifest)
 {
-    if (y->plan.moves.count > 0) {
-        give_top(y);
-        (void)cli_end_tidy(&y->remote);
+    MU_AUTO_BUF(announced, VF_ANSWER_MAX);
+    struct merge_entries orders = {0};
+    manifest_encode_announced(&y->plan.next, &y->plan.sent, &announced);
+    moves_list_orders(&y->plan.moves, &orders);
+    (void)cli_end_tidy(&y->remote); /* an end keeps the status of its first failure */
+    int status = write_record(y, &announced);
+    for (size_t i = 0; status == CLI_DONE && i < orders.count; i++) {
+        status = cli_end_copy(&y->scan->end, orders.v[i].path, &y->remote, orders.v[i]);
     }
-    /* Also without moves, because the agent must know the labels of these files. */
-    int status = write_record(y, false);
-    if (status == CLI_DONE) {
-        status =
-            cli_replaced_keep(y->s, y->folder, y->remote.volume, y->plan.moves.count > 0);
-    }
-    /* Backwards, so that a directory goes after its files. */
-    for (size_t i = y->plan.moves.count; status == CLI_DONE && i-- > 0;) {
-        struct vf_entry *e = &y->plan.moves.v[i], removal = *e;
-        removal.kind = VF_REMOVE;
-        if (!is_hash(e->was, VF_ABSENT) && !is_hash(e->was, e->hash) &&
-            (is_hash(e->hash, VF_ABSENT) || e->kind == VF_DIRECTORY ||
-             e->was[1] == '\0')) {
-            status = cli_end_order(&y->remote, &removal);
-            vf_set_hash(e->was, VF_ABSENT);
-        }
-    }
-    for (size_t i = 0; status == CLI_DONE && i < y->plan.moves.count; i++) {
-        struct vf_entry e = y->plan.moves.v[i];
-        e.mode |= e.kind == VF_DIRECTORY ? S_IRWXU : 0;
-        if (!is_hash(e.hash, VF_ABSENT)) {
-            status = cli_end_copy(&y->scan->end, e.path, &y->remote, e);
-        }
-    }
-    return status != CLI_DONE ? status : write_record(y, true);
+    MU_VEC_RELEASE(&orders);
+    return status != CLI_DONE ? status : write_record(y, manifest);
 }
 
 static int carry_out_plan(struct folder_sync *y)
 {
-    if (y->stage.number == 0) {
-        return upload_directly(y);
+    struct cli_folder_plan *p = &y->plan;
+    MU_AUTO_BUF(manifest, VF_ANSWER_MAX);
+    manifest_encode(&p->next, p->about, &manifest);
+    if (p->moves.count == 0 && manifest.len == p->record.len &&
+        memcmp(mu_buf_str(&manifest), mu_buf_str(&p->record), manifest.len) == 0) {
+        return CLI_DONE;
     }
-    MU_AUTO_BUF(announced, VF_ANSWER_MAX);
-    MU_AUTO_BUF(record, VF_ANSWER_MAX);
-    cli_folder_plan_encode(&y->plan, false, &announced);
-    cli_folder_plan_encode(&y->plan, true, &record);
-    const struct cli_entries there = {.v = y->plan.merge.found.v,
-                                      .count = y->plan.merge.found.count};
-    const struct cli_stage_plan plan = {.project = &y->scan->end,
-                                        .moves = &y->plan.moves,
-                                        .there = &there,
-                                        .base = y->plan.record_hash,
-                                        .announced = &announced,
-                                        .record = &record};
-    int status = cli_stage_send(&y->stage, &plan);
-    if (status != CLI_DONE || y->stage.number != 0) {
+    if (p->merge.is_new) {
+        give_top(y);
+    }
+    /* The agent must not take the empty file of make_frame() for the service's. */
+    if (p->merge.is_new && p->sent.count > 0) {
+        MU_AUTO_BUF(frame, VF_ANSWER_MAX);
+        manifest_encode(&p->sent, "", &frame);
+        (void)write_record(y, &frame); /* the flush returns a failure */
+    }
+    bool is_stored = false;
+    int status = cli_end_flush(&y->remote);
+    if (status != CLI_DONE || (status = cli_snapshot_send(p, &is_stored)) != CLI_DONE) {
         return status;
     }
-    return upload_directly(y);
+    if (!is_stored) {
+        return upload_directly(y, &manifest);
+    }
+    (void)json_array_append_new(y->sent, json_pack("{s:O, s:O}", "folder", y->folder,
+                                                   "volume", y->remote.volume));
+    return CLI_DONE;
 }
 
 /* The mount gets no content from this machine. But a single file must exist, or else the
@@ -176,20 +163,20 @@ static bool is_worth_restart(const struct vf_entry *move)
     return move->kind != VF_DIRECTORY && !is_hash(move->was, move->hash);
 }
 
-static void note_repaired(const struct folder_sync *y)
+static void note_changed(const struct folder_sync *y)
 {
     const char *label;
     const json_t *value;
-    json_object_foreach (json_object_get(y->folder, "deployed"), label, value) {
+    json_object_foreach (json_object_get(y->folder, "mounted"), label, value) {
         const char *below = json_string_value(value);
         size_t len = strlen(below);
-        for (size_t i = 0; y->repaired != NULL && i < y->plan.moves.count; i++) {
+        for (size_t i = 0; y->changed != NULL && i < y->plan.moves.count; i++) {
             const char *path = y->plan.moves.v[i].path;
             bool is_mounted =
                 strcmp(below, ".") == 0 || (strncmp(path, below, len) == 0 &&
                                             (path[len] == '\0' || path[len] == '/'));
             if (is_mounted && is_worth_restart(&y->plan.moves.v[i])) {
-                (void)json_object_set_new(y->repaired, label, json_true());
+                (void)json_object_set_new(y->changed, label, json_true());
                 break;
             }
         }
@@ -207,7 +194,7 @@ static int check_volume_files(struct folder_sync *y, bool *out_differ)
     int status = make_plan(y);
     if (status == CLI_DONE) {
         cli_folder_report_changes(&y->plan);
-        note_repaired(y);
+        note_changed(y);
         *out_differ |= y->plan.moves.count > 0;
     }
     return status;
@@ -221,13 +208,7 @@ static int bring_volume_files(struct folder_sync *y)
     if (is_empty_here(y)) {
         return CLI_DONE;
     }
-    y->stage.folder = y->folder;
-    y->stage.remote = &y->remote;
-    int status = cli_stage_open(&y->stage);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    status = make_plan(y);
+    int status = make_plan(y);
     if (status != CLI_DONE) {
         return status;
     }
@@ -262,7 +243,6 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     }
     status = y.remote.is_forbidden ? CLI_DONE : status;
     cli_folder_plan_release(&y.plan);
-    json_decref(y.stage.awaited);
     cli_end_release(&y.remote);
     return status;
 }
@@ -354,7 +334,7 @@ int cli_folders_check(struct cli_session *s,
     const struct folder_sync y = {
         .s = s,
         .earlier_scans = how.scans,
-        .repaired = how.repaired,
+        .changed = how.changed,
         .plan = {.reads_all = how.lists_edits, .overwrites = used}};
     int status = sync_folders(y, folders, out_differ);
     return status != CLI_DONE ? status : refuse_idle_overwrites(s, used);
@@ -364,18 +344,13 @@ int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
                       const struct cli_scans *scans,
                       struct cli_permit permit,
-                      struct cli_staging *staging)
+                      json_t *sent)
 {
-    json_decref(staging->sealed); /* of an attempt that has started over */
-    staging->sealed = json_array();
-    const struct folder_sync y = {.s = s,
-                                  .earlier_scans = scans,
-                                  .remote.permit = permit,
-                                  .stage.staging = staging};
+    const struct folder_sync y = {
+        .s = s, .earlier_scans = scans, .remote.permit = permit, .sent = sent};
     int status = sync_folders(y, folders, NULL);
     if (status != CLI_DONE) {
-        cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
-                    "to repeat the command.");
+        cli_hint(s, "No service is changed. It is safe to repeat the command.");
     }
     return status;
 }

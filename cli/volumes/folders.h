@@ -1,10 +1,5 @@
 /* Brings the folders of a Compose project into their volumes. `folders` is the member of
- * that name in cli/translate/stack.h, or NULL. The functions return an exit status.
- *
- * Each path has three versions: the project's, the volume's, and the one that was sent
- * last. The last is in the volume's record CLI_SENT, so all developers see the same.
- * Before any file travels, that record also gets the version that is about to be sent. So
- * a later apply can tell the files of an interrupted apply from those of the service. */
+ * that name in cli/translate/stack.h, or NULL. The functions return an exit status. */
 #ifndef MU_CLI_VOLUMES_FOLDERS_H
 #define MU_CLI_VOLUMES_FOLDERS_H
 
@@ -12,14 +7,13 @@
 
 #include <jansson.h>
 
-#include "cli/volumes/staging.h"
+#include "cli/volumes/ends.h"
 
 struct cli_scans;
 
 struct cli_folder_check {
     const struct cli_scans *scans;
-    json_t
-        *repaired; /* gets each label of "deployed" whose files would change; or NULL */
+    json_t *changed;  /* gets each files label whose files would change; or NULL */
     bool lists_edits; /* also name the release's files that were changed in the volume */
 };
 
@@ -28,12 +22,12 @@ int cli_folders_check(struct cli_session *s,
                       const json_t *folders,
                       struct cli_folder_check how,
                       bool *out_differ);
-/* The volumes must exist. Files that can wait for the release are only staged, so call
- * cli_staging_confirm() after its commit. With empty staging->users, none can. */
+/* The volumes must exist. `sent` is a list, and gets what cli_snapshots_confirm() needs.
+ */
 int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
                       const struct cli_scans *scans,
                       struct cli_permit permit,
-                      struct cli_staging *staging);
+                      json_t *sent);
 
 #endif

@@ -21,16 +21,39 @@
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash)
 {
-    (void)snprintf(out, VF_HASH_SIZE, "%s", hash);
+    size_t len = strnlen(hash, VF_HASH_SIZE - 1);
+    memmove(out, hash, len);
+    out[len] = '\0';
+}
+
+enum { HASH_BLOCK = 1 << 16 };
+
+uint64_t vf_hash_more(uint64_t hash, const char *bytes, size_t len)
+{
+    for (size_t at = 0; at < len; at += HASH_BLOCK) {
+        hash = mu_siphash(hash, 0, bytes + at,
+                          len - at < HASH_BLOCK ? len - at : HASH_BLOCK);
+    }
+    return hash;
+}
+
+bool vf_is_text(const char *bytes, size_t len)
+{
+    return len == 0 || memchr(bytes, '\0', len < HASH_BLOCK ? len : HASH_BLOCK) == NULL;
+}
+
+void vf_format_hash(char out[VF_HASH_SIZE], uint64_t hash)
+{
+    (void)snprintf(out, VF_HASH_SIZE, "%016" PRIx64, hash);
 }
 
 void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
     /* Version 0.4.0 reads only the first letter. */
-    char options[8];
-    (void)snprintf(options, sizeof(options), " %s%s%s%s%s%s", e->is_in_place ? "i" : "",
+    char options[12];
+    (void)snprintf(options, sizeof(options), " %s%s%s%s%s%s%s", e->is_in_place ? "i" : "",
                    e->is_tracked ? "t" : "", e->is_seed ? "s" : "", e->is_open ? "w" : "",
-                   e->is_text ? "a" : "", e->is_listed ? "l" : "");
+                   e->is_text ? "a" : "", e->is_listed ? "l" : "", e->is_fill ? "n" : "");
     (void)mu_buf_printf(
         out,
         "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
@@ -98,6 +121,7 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     e.is_tracked = strchr(options, 't') != NULL;
     e.is_seed = strchr(options, 's') != NULL;
     e.is_listed = strchr(options, 'l') != NULL;
+    e.is_fill = strchr(options, 'n') != NULL;
     e.is_open = strchr(options, 'w') != NULL;
     e.is_text = strchr(options, 'a') != NULL;
     *out = e;
@@ -110,6 +134,8 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
 struct vf_place {
     const char *directory; /* the path of `top` */
     int top, dir;
+    int parts; /* the directory of the parts: `top`, except in vf_run_prepared() */
+    bool skips_syncs;
     /* The first walked_len bytes of `walked` are the path of `dir`, with a final slash.
      * With a length of 0, the next walk starts at `top`. */
     const char *walked;
@@ -135,7 +161,7 @@ static int vf_result(long rc)
 
 static int vf_sync(const struct vf_place *p, int fd)
 {
-    return p->budget != NULL ? 0 : vf_result(fsync(fd));
+    return p->skips_syncs ? 0 : vf_result(fsync(fd));
 }
 
 static int vf_spend(const struct vf_place *p, size_t bytes, bool is_new_path)
@@ -254,22 +280,21 @@ static int vf_hash_file(const struct vf_place *p,
                         struct vf_entry *io_entry,
                         uint64_t *out)
 {
-    enum { BLOCK = 1 << 16 };
     struct stat st;
     VF_AUTO_FD int fd = vf_open_file(dir, name, O_RDONLY, &st);
-    mu_auto_free char *block = mu_xalloc(BLOCK);
+    mu_auto_free char *block = mu_xalloc(HASH_BLOCK);
     ssize_t len = 0;
     *out = VF_FILE;
     io_entry->is_open = fd >= 0 && os_has_writer(fd);
     io_entry->is_text = true;
-    for (bool is_first = true; fd >= 0 && (len = read(fd, block, BLOCK)) > 0;
+    for (bool is_first = true; fd >= 0 && (len = read(fd, block, HASH_BLOCK)) > 0;
          is_first = false) {
-        io_entry->is_text &= !is_first || memchr(block, '\0', (size_t)len) == NULL;
+        io_entry->is_text &= !is_first || vf_is_text(block, (size_t)len);
         /* A file with terabytes of holes would keep all other users waiting for hours. */
         if (p->is_abandoned != NULL && atomic_load(p->is_abandoned)) {
             return -ECANCELED;
         }
-        *out = mu_siphash(*out, 0, block, (size_t)len);
+        *out = vf_hash_more(*out, block, (size_t)len);
     }
     return fd < 0 ? fd : vf_result(len);
 }
@@ -316,7 +341,7 @@ static int vf_look(const struct vf_place *p,
     } else {
         rc = vf_hash_file(p, dir, name, out, &hash);
     }
-    (void)snprintf(out->hash, sizeof(out->hash), "%016" PRIx64, hash);
+    vf_format_hash(out->hash, hash);
     return rc;
 }
 
@@ -429,7 +454,7 @@ static int vf_finish_file(struct vf_place *p, const struct vf_entry *e)
 static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
 {
     struct stat st;
-    VF_AUTO_FD int from = vf_open_file(p->top, e->target, O_RDONLY, &st);
+    VF_AUTO_FD int from = vf_open_file(p->parts, e->target, O_RDONLY, &st);
     if (from < 0) {
         return from;
     }
@@ -450,27 +475,34 @@ static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
     return rc < 0 ? rc : vf_sync(p, to);
 }
 
+static int vf_make_link(struct vf_place *p, const struct vf_entry *e, const char *part)
+{
+    (void)unlinkat(p->parts, part, 0); /* it is usually missing */
+    if (symlinkat(e->target, p->parts, part) < 0) {
+        return -errno;
+    }
+    /* Through a descriptor, because a task could put a hard link in the link's place. */
+    struct stat st = {0};
+    VF_AUTO_FD int fd = os_handle_open(p->parts, part);
+    bool is_link = fd >= 0 && fstat(fd, &st) == 0 && S_ISLNK(st.st_mode);
+    return is_link ? vf_set_owner(p, fd, *e) : 0;
+}
+
 /* Make a file or link under another name, and rename it. */
 static int vf_put(struct vf_place *p, const struct vf_entry *e)
 {
     char link[64];
     const char *part = e->target;
-    int rc;
+    struct stat st = {0};
+    int rc = 0;
     if (e->kind == VF_LINK) {
         (void)snprintf(link, sizeof(link), VF_PART "link-%d", os_thread_id());
         part = link;
-        (void)unlinkat(p->top, part, 0); /* it is usually missing */
-        rc = vf_result(symlinkat(e->target, p->top, part));
+        rc = vf_make_link(p, e, part);
     } else if (!vf_is_part(part)) {
         return -EINVAL;
-    } else {
+    } else if (p->parts == p->top) {
         rc = vf_finish_file(p, e);
-    }
-    /* Through a descriptor, because a task could put a hard link in the link's place. */
-    struct stat st = {0};
-    VF_AUTO_FD int fd = os_handle_open(p->top, part);
-    if (rc == 0 && fd >= 0 && fstat(fd, &st) == 0 && S_ISLNK(st.st_mode)) {
-        rc = vf_set_owner(p, fd, *e);
     }
     rc = rc < 0 ? rc : vf_check_was(p, e);
     /* What cannot be opened for writing is replaced, such as a running program. */
@@ -480,10 +512,10 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
     bool overwrites = old >= 0 && (geteuid() == 0 || st.st_uid == geteuid());
     if (rc == 0) {
         rc = overwrites ? vf_overwrite(p, old, e)
-                        : vf_result(renameat(p->top, part, p->dir, p->name));
+                        : vf_result(renameat(p->parts, part, p->dir, p->name));
     }
     if (rc < 0 || overwrites) {
-        (void)unlinkat(p->top, part, 0); /* or the next copy removes it */
+        (void)unlinkat(p->parts, part, 0); /* or the next copy removes it */
     }
     return rc < 0 ? rc : vf_sync(p, p->dir);
 }
@@ -610,7 +642,7 @@ static int vf_admit(const struct vf_place *p, const struct vf_entry *order)
     }
 }
 
-static const char *vf_reason(int rc)
+const char *vf_reason(int rc)
 {
     return rc == -ESTALE      ? "somebody has just changed it"
            : rc == -EMLINK    ? "it is a hard link to another user's file"
@@ -658,7 +690,7 @@ vf_run_at(struct vf_place start, const char *orders, size_t len, struct mu_error
         int rc = -errno;
         return mu_fail(err, rc, "%s", mu_strerror(rc));
     }
-    start.top = top;
+    start.top = start.parts = top;
     start.dir = -1;
     int rc = vf_run_orders(&start, orders, len, err);
     vf_leave_directory(&start);
@@ -677,6 +709,34 @@ int vf_run(const char *directory,
     return vf_run_at(start, orders, len, err);
 }
 
+int vf_run_prepared(const char *directory,
+                    int parts,
+                    const struct vf_entry *orders,
+                    size_t count,
+                    bool syncs,
+                    int *out_results)
+{
+    VF_AUTO_FD int top = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (top < 0) {
+        return -errno;
+    }
+    struct mu_buf lost_owners = {.max = VF_ANSWER_MAX}; /* only root can set owners */
+    struct vf_place p = {.directory = directory,
+                         .top = top,
+                         .dir = -1,
+                         .parts = parts,
+                         .skips_syncs = !syncs,
+                         .out = &lost_owners};
+    for (size_t i = 0; i < count; i++) {
+        /* A removal may take the open directory away, and a new file cannot. */
+        out_results[i] = orders[i].kind == VF_FILE ? vf_carry_out(&p, &orders[i])
+                                                   : vf_run_order(&p, &orders[i]);
+    }
+    vf_leave_directory(&p);
+    mu_buf_release(&lost_owners);
+    return 0;
+}
+
 int vf_unpack(const char *directory,
               const char *orders,
               size_t len,
@@ -689,7 +749,8 @@ int vf_unpack(const char *directory,
     const struct vf_place start = {.directory = directory,
                                    .out = &lost_owners,
                                    .is_abandoned = &refuses_hashes,
-                                   .budget = budget};
+                                   .budget = budget,
+                                   .skips_syncs = true};
     int rc = vf_run_at(start, orders, len, err);
     mu_buf_release(&lost_owners);
     return rc;

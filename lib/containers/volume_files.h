@@ -56,8 +56,7 @@ struct vf_entry {
      * would otherwise go on writing to a file without a name. Version 0.3.0 ignores it.
      */
     bool is_in_place;
-    /* Only in the record of `apply`: git does not track the path. Version 0.3.0 would
-     * delete it. That version stops reading at such an entry, so these come last. */
+    /* Only in the record of `apply`: git does not track the path. */
     bool is_extra;
     /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
      * drop this mark when they rewrite the record. */
@@ -70,8 +69,7 @@ struct vf_entry {
     /* Only in the response to VF_STAT with a hash: a process has the file open for
      * writing, and the file's first 64 KiB have no NUL byte. */
     bool is_open, is_text;
-    /* Never encoded: this local file is not the release's, and only fills a new volume.
-     */
+    /* The file is not the release's, and only fills a new volume. */
     bool is_fill;
 };
 
@@ -82,6 +80,12 @@ static inline bool vf_is_content(const char *hash)
 }
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);
+/* Continue the hash of a file, which starts as VF_FILE. Only the last bytes of a file may
+ * have a length that is no multiple of 64 KiB. */
+uint64_t vf_hash_more(uint64_t hash, const char *bytes, size_t len);
+/* `is_text` of a file that begins with these bytes. */
+bool vf_is_text(const char *bytes, size_t len);
+void vf_format_hash(char out[VF_HASH_SIZE], uint64_t hash);
 void vf_encode(const struct vf_entry *e, struct mu_buf *out);
 /* Decode the entry at *io_at, and move past it. Returns false at the end, and for bad
  * bytes. The bytes must be followed by a NUL byte. */
@@ -94,6 +98,18 @@ MU_NODISCARD int vf_run(const char *directory,
                         const atomic_bool *is_abandoned,
                         struct mu_buf *out,
                         struct mu_error *err);
+
+/* Carry out orders for many files at once. The part of each file lies in the open
+ * directory `parts`, and already has its owner and mode. A failed order does not stop the
+ * others: out_results[i] gets 0 or an error for vf_reason(). Without `syncs`, the caller
+ * must sync the file system afterwards. */
+MU_NODISCARD int vf_run_prepared(const char *directory,
+                                 int parts,
+                                 const struct vf_entry *orders,
+                                 size_t count,
+                                 bool syncs,
+                                 int *out_results);
+const char *vf_reason(int rc);
 
 /* What vf_unpack() may still create. Implicit parent directories count as paths. */
 struct vf_budget {

@@ -18,7 +18,7 @@ REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: 
           22: READ, 24: READ, 26: CHANGE, 56: CHANGE}
 TICKET = "/api/v1/secrets-ticket"  # only the answer to the agent's own question is welcome there
 # No person may use these. The second and the last are for the agent's own master, and the third for an agent with the ticket of a move.
-FOR_NO_PERSON = {TICKET, "/muster/folder-orders", "/muster/folder-stages", "/muster/volume-steps", "/muster/volume-data", "/muster/log-search"}
+FOR_NO_PERSON = {TICKET, "/muster/folder-orders", "/muster/folder-uploads", "/muster/volume-steps", "/muster/volume-data", "/muster/log-search"}
 FOR_NO_PERSON |= {"/muster/people/welcome", "/muster/people/approve", "/muster/people/password"}  # these need an invitation, or a user of `muster user add`
 FOR_NO_PERSON |= {"/muster/supplies/agent", "/muster/floating/agent", "/muster/volume-extracts/no-such-thing"}  # only the leader asks
 STRICTER = {*FOR_NO_PERSON, "/muster/rebalance", "/muster/tokens", "/muster/tokens/no-such-thing"}  # their handlers ask for more than the action of the route

@@ -415,7 +415,7 @@ def files_that_are_committed_later_arrive():
         has(texts(volume), {"rows": "service"}, "a tracked file replaces no data")
 
 
-def a_deploy_after_a_restore_restarts_the_readers():
+def services_read_the_files_of_the_release():
     with Cluster() as c:
         r = Shop(c)
         r.define(web=reader("./conf:/c", depends_on={"migrate": {"condition": "service_completed_successfully"}}), twin=reader("./conf:/c:ro"),
@@ -427,17 +427,15 @@ def a_deploy_after_a_restore_restarts_the_readers():
         saved = record.read_bytes()
         r.write("conf/rule", "deny")
         r.up()
-        put(volume, {"rule": "allow"})  # A restore brings back the files and their record.
+        put(volume, {"rule": "allow"})  # A restore brings back the files and their manifest.
         record.write_bytes(saved)
         r.run("compose restart web twin", 0)
-        has([r.seen_by(name) for name in ("web", "twin")], ["allow", "allow"], "the services have read the restored file")
+        has([r.seen_by(name) for name in ("web", "twin")], ["deny", "deny"], "the services have read the release's file")
+        put(volume, {"rule": "by hand"})
+        r.run("compose restart web twin", 0)
         other = r.run("compose ps -q other", 0)
-        said = r.run("compose diff", 7, "web: files of a bind mount", "twin: files of a bind mount")
-        check("other:" not in said and said.count("~ rule") == 1, "the diff names each change once", said)
-        r.run("compose up -d web", 0)
-        has([r.seen_by(name) for name in ("web", "twin")], ["deny", "allow"], "the selected service has read the current file")
-        r.up()
-        has((r.seen_by("twin"), r.run("compose ps -q other", 0)), ("deny", other), "the next deploy restarts only the other reader")
+        r.up("web restarts", "twin restarts", flags="-f compose.yaml --overwrite=conf/rule")
+        has((r.seen_by("web"), r.seen_by("twin"), r.run("compose ps -q other", 0)), ("deny", "deny", other), "only the readers of the file restart")
         r.run("compose diff", 0)
 
 
@@ -572,7 +570,7 @@ if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, an_orphan_keeps_its_volume_and_frees_its_port, *cluster.if_long(
         a_placeholder_keeps_a_local_database_out, the_last_file_of_a_directory_does_not_stay_in_silence, an_ignored_configuration_file_arrives,
         an_ignored_file_that_began_empty_is_data, an_ignored_text_of_the_kind_both_is_sent,
-        a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, a_deploy_after_a_restore_restarts_the_readers,
+        a_file_that_the_service_had_first_outlives_its_copy, files_that_are_committed_later_arrive, services_read_the_files_of_the_release,
         a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
         a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
         the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,

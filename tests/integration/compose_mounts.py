@@ -124,7 +124,7 @@ def ignored_files_of_a_writable_mount_travel_only_on_request():
         put(c.dir / "shop", {"one.db": "again\0"})
         c.apply(volumes, {"/one": {"sendIgnored": True}}, code=5)
         record = next(p for p in cluster.paths(c.dir, "old/volumes/sent/*/*/.muster-sent") if p.parent.name == c.volume("dir-").name).read_bytes()
-        check([line.split()[0] for line in record.split(b"\0")[:-1:3]] == [b"f", b"f", b"d+", b"d+", b"f+"], "version 0.3.0 reads only the paths that git lists", record)
+        check(sorted(line.split()[0] for line in record.split(b"\0")[:-1:3]) == [b"d+", b"d+", b"f", b"f", b"f+"], "the manifest marks what git does not track", record)
         c.apply(volumes)
         check(c.content("file-") == {"one.db": "orders"} and "var/lib/a" in c.content("dir-"), "the service's data stays, and so does a path that is no longer listed")
 

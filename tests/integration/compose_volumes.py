@@ -43,9 +43,6 @@ class Master(http.server.BaseHTTPRequestHandler):
             return self.reply(b"{}", 501)
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
-            for app in p.sent.values():  # The volumes stay empty, so each deploy would count as a repair.
-                for label in [key for key in app.get("labels", {}) if key.startswith("MUSTER_COMPOSE_REPAIRS_")]:
-                    del app["labels"][label]
         elif path == "/muster/jobs" and self.command == "POST":
             p.jobs = body["jobs"]
         changes = [{"id": app["id"], "action": "update", "replaces": [{"id": "t", "host": "one"}]} for name, app in p.sent.items()

@@ -240,7 +240,7 @@ scripts = [
     ['small_core', 600, 'root'],
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
-    ['staged_files', 600, 'root docker'],
+    ['mount_snapshots', 600, 'root docker'],
     ['stock_confinement', 3600, 'root package long kernel', {'script': '../kernel/stock_confinement'}],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
     ['strangers', 300, 'root'],

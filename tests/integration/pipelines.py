@@ -193,14 +193,13 @@ def a_folder_goes_back_with_its_service():
         has_started("113")
         restart_master(c)
         people_kit.wait_loaded(c.api)
-        with turn(c, "/shop/volumes"):  # The leader holds its order back, so the launch must restore the files.
-            r.run("app rollback shop/web --detach", 0)
-            has_started("1131")
+        r.run("app rollback shop/web --detach", 0)
+        has_started("1131")
         wait(lambda: not c.get("/v2/deployments"), "the rollback is over", every=0.1)
 
         stranger = people_kit.bearer(people_kit.token(c.api, "other", "deployer", apps="/other"))
-        people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "keep", "app": "/shop/volumes"}, stranger)
-        people_kit.expect(422, c.api, "POST", "/muster/folders", {"step": "keep", "app": "/other/a", "volume": c.get("/muster/volumes")["volumes"][0]["id"]}, stranger)
+        people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "forget", "app": "/shop/volumes"}, stranger)
+        people_kit.expect(422, c.api, "POST", "/muster/folders", {"step": "forget", "app": "/other/a", "volume": c.get("/muster/volumes")["volumes"][0]["id"]}, stranger)
         people_kit.expect(403, c.api, "POST", "/muster/turns", {"step": "take", "ticket": 1, "paths": ["/shop/web"]}, stranger)
         labels = c.app("shop/web")["labels"]
         apply({**good, "run": "exit 1"}, 1, "It is paused", watchSeconds=100, onFailure="pause")
@@ -219,10 +218,10 @@ def a_rollback_without_its_files_fails():
         for commit in "12":
             r.write("app/a", commit)
             r.run("apply -f compose.yaml --network=private", 0)
-        file, (kept,) = directory(c, "dir-") / "a", cluster.paths(c.dir, "*/replaced-files/*/list-*")
+        file, kept = directory(c, "dir-") / "a", min(cluster.paths(c.dir, "*/replaced-files/*/snapshot-*"))
         kept.rename(c.dir / "away")
         r.run("app rollback shop/web 1 --detach", 0)
-        wait(lambda: "restore the files" in json.dumps(c.get("/muster/apps/shop/web")["failures"]), "the launch fails", every=0.1)
+        wait(lambda: "the release's files" in json.dumps(c.get("/muster/apps/shop/web")["failures"]), "the launch fails", every=0.1)
         (c.dir / "away").rename(kept)
         wait(lambda: file.read_text() == "1", "a later attempt restores the files", every=0.1)
         r.run("app scale shop/web 0 --force", 0)
@@ -236,26 +235,5 @@ def a_rollback_without_its_files_fails():
         check(file.read_text() == "1", "a deploy repairs the volume")
 
 
-def the_files_of_a_killed_command_go_back():
-    """So many files are not staged."""
-    with Cluster(two_processes=True) as c:
-        r, line = Repository(c, "shop"), "apply -f compose.yaml --network=private"
-        r.write("compose.yaml", json.dumps({"services": {"web": {"image": "busybox", "scale": 0, "volumes": ["./app:/app"]}}}))
-        r.write("app/a", "1")
-        r.run(line, 0)
-        volume, version = directory(c, "dir-"), c.app("shop/web")["version"]
-        put(r.dir / "app", {"a": "2", **{f"new/{i}": "2" for i in range(5001)}})
-        process = r.start(*line.split())
-        wait(lambda: (volume / "new").exists(), "the first files have arrived", every=0.005)
-        process.kill()
-        process.communicate()
-        restart_master(c)
-        check(c.app("shop/web")["version"] == version, "the command has died before its release")
-        wait(lambda: not (volume / "new").exists() and (volume / "a").read_text() == "1", "the old files are back")
-        r.run(line, 0)
-        check(texts(volume) == texts(r.dir / "app"), "the next command brings all files")
-
-
 if __name__ == "__main__":
-    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service), *cluster.if_docker(a_rollback_without_its_files_fails),
-                 *cluster.if_long(*cluster.if_docker(the_files_of_a_killed_command_go_back)))
+    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service), *cluster.if_docker(a_rollback_without_its_files_fails))

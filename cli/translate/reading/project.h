@@ -49,10 +49,6 @@ struct cmp_request {
     const char *name;                 /* NULL: as Compose chooses it */
     /* The keys are the ids of services that restart anyway (postponed.h), or NULL. */
     const json_t *restarting;
-    /* The keys are the files labels whose volumes lack the files that they name, as after
-     * a restore. The deploy writes those files, so their services restart. May be NULL.
-     */
-    const json_t *repaired;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     bool renames_volumes;  /* --rename-volumes */

@@ -17,6 +17,7 @@
 #include "containers/volume_parts.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
+#include "interfaces/folders.h"
 #include "interfaces/pushed_images.h"
 #include "system/turns.h"
 
@@ -44,7 +45,7 @@ struct launch {
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
     void *unpacking;        /* the request to `images`, which follows */
-    bool has_values_on_disk, is_accepted;
+    bool has_values_on_disk, is_accepted, has_project_files;
     mu_resolved_cb prepared; /* NULL: the container is launched */
     bool asks_for_digest;
     const char *digest; /* borrowed from the containerizer's callback */
@@ -265,9 +266,48 @@ static void add_name_server(const struct mu_traffic_host *t, struct launch *one)
 static void
 on_answer(void *arg, int status, const char *text, const struct mu_pairs *values);
 
+static void begin_resolving(struct launch *one);
+
+static void on_project_files(void *arg, const char *failure)
+{
+    struct launch *one = arg;
+    one->has_project_files = true;
+    bool is_cancelled = mu_map_remove(&one->of->resolving, one->id.s) == NULL;
+    if (one->of->has_lost_plugins) {
+        launch_free(one); /* the next start of the agent continues the launch */
+    } else if (is_cancelled) {
+        on_launched(one, -ECANCELED, "the launch was cancelled", NULL);
+    } else if (failure != NULL) {
+        on_launched(one, MU_E_UNAVAILABLE, failure, NULL);
+    } else {
+        begin_resolving(one);
+    }
+}
+
+static bool awaits_project_files(struct launch *one)
+{
+    const struct launches *l = one->of;
+    void *instance;
+    const struct plug_folder_calls *calls =
+        l->host->find_interface(l->host, PLUG_FOLDERS_INTERFACE, &instance);
+    struct mu_strings all = {0};
+    mu_strings_copy(&all, &one->task->own_volumes);
+    volumes_directories(l->work_dir, &one->task->resources, &all);
+    bool awaits =
+        calls != NULL && calls->prepare(instance, one->task, &all, on_project_files, one);
+    mu_strings_release(&all);
+    return awaits;
+}
+
 static void begin_resolving(struct launch *one)
 {
     struct launches *l = one->of;
+    /* The files come first, because resolving creates the missing sources of mounts. */
+    if (one->prepared == NULL && !one->has_project_files && !l->has_lost_plugins &&
+        awaits_project_files(one)) {
+        (void)mu_map_put(&l->resolving, one->id.s, one);
+        return;
+    }
     if (one->unpacking == NULL && plug_files_have_blob(&one->task->files, NULL)) {
         mu_auto_free char *own = mu_xasprintf(TASK_FILES "/%s", l->work_dir, one->id.s);
         (void)mu_map_put(&l->asking, one->id.s, one);
@@ -373,7 +413,8 @@ void launches_begin(struct launches *l,
                     const struct agent_effect *fx)
 {
     bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
-    needs_plugin = needs_plugin || plug_needs_image_store(fx->task);
+    needs_plugin = needs_plugin || plug_needs_image_store(fx->task) ||
+                   fx->task->container.volumes.count > 0;
     if (!l->has_lost_plugins || !needs_plugin) {
         const struct mu_container_spec what = launches_spec(fx);
         begin_launch(l, by, &what, false, NULL, NULL);

@@ -61,7 +61,7 @@ void launches_prepare(struct launches *l,
 /* The api plugins stop, so the resolver must not be called. A task would lack its name
  * server for all its life. So if there is a resolver, launches_begin() does nothing from
  * here on, and the next start of the agent continues the launch. The same holds for
- * launches that need the source of secrets. */
+ * launches that need the source of secrets, or have volumes. */
 void launches_lose_resolver(struct launches *l);
 /* Make sure that a launch does not reach its containerizer if it has not yet. Call this
  * before the container is destroyed. id NULL: all launches. */

@@ -1,6 +1,6 @@
-/* Where an agent keeps the other versions of a volume's project files. The extension
- * `folders` owns these directories, and the route for a volume's files uploads into them.
- * The functions are pure. The caller frees the results. */
+/* Where an agent keeps the snapshots of a volume's project files. The extension `folders`
+ * owns these directories, and the route for a volume's files reaches two kinds of
+ * subdirectories. The functions are pure. The caller frees the results. */
 #ifndef PLUG_APPLYING_SHELF_PATHS_H
 #define PLUG_APPLYING_SHELF_PATHS_H
 
@@ -16,16 +16,15 @@ static inline char *plug_shelves_path(const char *work_dir)
     return plug_format("%s/replaced-files", work_dir);
 }
 
+/* The directory of a volume is named APP#PATH#HOME. A restore gives the app another home,
+ * whose volume needs the same snapshots. */
 static inline char *plug_shelf_path(const char *shelves, const char *volume)
 {
-    return plug_format("%s/%016" PRIx64, shelves,
-                       mu_siphash(0, 0, volume, strlen(volume)));
-}
-
-/* Each upload has its own number, so a stalled client cannot write into a later one. */
-static inline char *plug_stage_path(const char *shelf, int64_t number)
-{
-    return plug_format("%s/staged-%" PRId64, shelf, number);
+    const char *slash = strrchr(volume, '/'), *name = slash != NULL ? slash + 1 : volume;
+    const char *home = strrchr(name, '#');
+    uint64_t key = home != NULL ? mu_siphash(0, 1, name, (size_t)(home - name))
+                                : mu_siphash(0, 1, volume, strlen(volume));
+    return plug_format("%s/%016" PRIx64, shelves, key);
 }
 
 #endif

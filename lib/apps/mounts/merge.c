@@ -28,9 +28,14 @@ static int compare_merged(const void *a, const void *b)
     return order != 0 ? order : x->kind - y->kind;
 }
 
-static void sort_merged(struct merge_entries *list)
+void merge_sort(struct merge_entries *list)
 {
-    if (list->count > 0) {
+    size_t sorted = 1;
+    while (sorted < list->count &&
+           compare_merged(&list->v[sorted - 1], &list->v[sorted]) <= 0) {
+        sorted++;
+    }
+    if (sorted < list->count) {
         qsort(list->v, list->count, sizeof(*list->v), compare_merged);
     }
 }
@@ -118,7 +123,7 @@ static void need_listing(struct merge *m, const char *directory)
 
 static void publish_questions(struct merge *m)
 {
-    sort_merged(&m->asked);
+    merge_sort(&m->asked);
     for (size_t i = 0; i < m->asked.count; i++) {
         struct vf_entry e = m->asked.v[i];
         if (i > 0 && compare_merged(&m->asked.v[i - 1], &e) == 0) {
@@ -135,7 +140,7 @@ static void publish_questions(struct merge *m)
         }
     }
     MU_VEC_RELEASE(&m->asked);
-    sort_merged(&m->found);
+    merge_sort(&m->found);
 }
 
 void merge_learn(struct merge *m, const struct vf_entry *question, struct vf_entry fact)
@@ -465,7 +470,7 @@ static void record_step(struct merge *m, size_t index)
 bool merge_decide(struct merge *m)
 {
     m->questions.count = 0;
-    sort_merged(&m->listing);
+    merge_sort(&m->listing);
     free(m->steps);
     m->steps = mu_xcalloc(m->target.count + 1, sizeof(*m->steps));
     for (size_t i = 0; i < m->target.count; i++) {

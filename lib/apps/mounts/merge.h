@@ -1,8 +1,8 @@
-/* Decides what a deploy or a rollback does to a writable bind mount. The model is
- * `git pull`: the release's files are added, replaced and deleted, and nothing that the
- * service has written is touched. The CLI and the extension `folders` carry it out.
+/* Decides what a deploy, a rollback or a restore does to a writable bind mount. The model
+ * is `git pull`: the release's files are added, replaced and deleted, and nothing that
+ * the service has written is touched. The CLI and the extension `folders` carry it out.
  *
- * A path has three versions: `base` in the volume's manifest (cli/volumes/folder_plan.h),
+ * A path has three versions: `base` in the volume's manifest (manifest.h),
  * `target` in the release, and the one that is found in the volume. The functions do no
  * I/O. The merge asks for the facts that it needs, in a few rounds:
  *
@@ -78,6 +78,7 @@ bool merge_decide(struct merge *m);
 void merge_learn(struct merge *m, const struct vf_entry *question, struct vf_entry fact);
 void merge_release(struct merge *m);
 
+void merge_sort(struct merge_entries *list);
 /* NULL if the list lacks the path. */
 struct vf_entry *merge_find(const struct merge_entries *list, const char *path);
 /* The first of `paths` that is `path` or a directory above it, or NULL. */

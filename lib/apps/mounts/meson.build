@@ -3,4 +3,4 @@ plug_mounts = static_library('plug_mounts', 'mounts.c', 'parameters.c', 'writes.
 dep_mounts = declare_dependency(link_with: plug_mounts)
 
 # The daemon does not link the merge of writable bind mounts. The CLI and the extension `folders` do.
-plug_merge = static_library('plug_merge', 'merge.c', kwargs: lib_kwargs)
+plug_merge = static_library('plug_merge', 'manifest.c', 'merge.c', 'moves.c', kwargs: lib_kwargs)

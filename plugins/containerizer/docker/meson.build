@@ -34,7 +34,6 @@ dkr_driver_sources = dkr_log_files + files(
     'container/image_volumes.c',
     'container/filled.c',
     'container/required.c',
-    'container/folders.c',
     'container/groups.c',
     'container/hook_runs.c',
     'container/naming.c',

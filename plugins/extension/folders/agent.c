@@ -9,23 +9,19 @@
 #include "apps/applying/shelf_paths.h"
 #include "apps/local_volume.h"
 #include "codec.h"
-#include "exchange.h"
+#include "follow.h"
 #include "kit/hops.h"
-#include "stage.h"
+#include "migration.h"
 
 #define MASTER_PEER "master "
 
 enum { SWEEP_MS = 10 * 60 * 1000, ORDERS_WAITING_MAX = 256 };
-/* How long a stage stays if the leader confirms that no definition names it, and without
- * word from the leader. An agent that is cut off may have the only copy of a release. */
-enum { STAGE_UNWANTED_MS = 60 * 60 * 1000, STAGE_FORGOTTEN_MS = 7 * 24 * 60 * 60 * 1000 };
 enum work_kind {
-    WORK_KEEP,
     WORK_FOLLOW,
     WORK_LAUNCH,
-    WORK_STAGE,
-    WORK_SEAL,
-    WORK_PLACE,
+    WORK_BEGIN,
+    WORK_STORE,
+    WORK_FORGET,
     WORK_SWEEP
 };
 
@@ -34,8 +30,9 @@ struct fld_work {
     enum work_kind kind;
     struct mu_strings directories;
     int64_t wall_ms;
-    struct fld_stage upload; /* a direct upload has only `labels` and `before` */
+    struct fld_version upload; /* its labels are in its manifest */
     struct fld_wishes wishes;
+    bool has_all_wishes;
     struct mu_http_exchange *x; /* NULL: no master waits */
     plug_folders_cb launch_cb;
     void *launch_arg;
@@ -43,96 +40,85 @@ struct fld_work {
     int outcome; /* enum fld_outcome, or an error */
     struct mu_error err;
     struct fld_shelf shelf;
-    int64_t capacity; /* of a new stage */
+    int64_t capacity; /* of a new upload */
     bool has_news;
-    bool has_wrong_files; /* an exchange has failed; other errors stop no launch */
+    bool has_wrong_files; /* the launch must fail */
 };
 
 /* ---- the worker ---- */
 
-static int settle_stage(struct fld_work *w)
-{
-    int rc = fld_stage_settle(&w->shelf, &w->wishes, &w->err);
-    w->has_wrong_files = rc < 0;
-    return rc;
-}
-
-static int follow_wishes(struct fld_work *w)
+static int follow_for_launch(struct fld_work *w)
 {
     struct fld_state *state = &w->shelf.state;
-    bool is_order = w->kind != WORK_LAUNCH;
-    int rc = settle_stage(w);
-    if (rc < 0) {
-        return rc;
+    (void)fld_note_wishes(state, &w->wishes, false);
+    int outcome = fld_follow(&w->shelf, NULL, &w->err);
+    if (outcome == FLD_OUTDATED) {
+        (void)mu_fail(&w->err, -ENOENT,
+                      "the volume has those of another release, as after a restore on a "
+                      "new host. Run 'muster compose up' to send them");
     }
-    if (is_order) {
-        fld_shelf_expire_stage(&w->shelf, w->wall_ms - STAGE_UNWANTED_MS);
-    }
-    if (state->digest == 0) {
-        return FLD_UNKNOWN;
-    }
-    bool has_changed = fld_note_wishes(state, &w->wishes, is_order);
-    /* An old instance must not undo a placement that is stuck. That would drop the stage,
-     * and the new instances would start with the old files. */
-    bool must_resume = state->digest_before != 0 && !state->stage.has_begun;
-    /* Only the leader knows whether an `apply` is still sending files. */
-    bool acts = is_order || has_changed || must_resume;
-    int outcome = acts ? fld_follow(&w->shelf, &w->err) : FLD_MATCHES;
-    if (outcome < 0) {
-        w->has_wrong_files = true;
-        return outcome;
-    }
-    w->has_news = state->has_news || (has_changed && outcome == FLD_LACKS);
-    state->has_news = w->has_news && !is_order;
-    rc = fld_shelf_save(&w->shelf, &w->err);
-    return rc < 0 ? rc : outcome;
+    /* An old instance may start again while a new version cannot be merged. */
+    w->has_wrong_files = (outcome < 0 || outcome == FLD_OUTDATED) &&
+                         (state->is_merging || !fld_shelf_owns_manifest(&w->shelf) ||
+                          !fld_is_wanted(&w->wishes, &state->current));
+    return outcome;
 }
 
-/* The volume first gets the committed version, which may still be in the earlier stage.
- * So the CLI plans against files that no later order of the leader changes. */
-static int open_stage(struct fld_work *w)
+static int follow_for_order(struct fld_work *w)
 {
-    int outcome = follow_wishes(w);
-    if (outcome < 0) {
-        return outcome;
-    }
-    (void)fld_note_wishes(&w->shelf.state, &w->wishes, true); /* for a new shelf */
-    int rc = fld_stage_open(&w->shelf, &w->capacity, &w->err);
-    return rc < 0 ? rc : outcome;
+    struct fld_state *state = &w->shelf.state;
+    bool has_changed = fld_note_wishes(state, &w->wishes, w->has_all_wishes);
+    int outcome =
+        fld_follow(&w->shelf, w->kind == WORK_STORE ? &w->upload : NULL, &w->err);
+    w->has_news = state->has_news || (has_changed && outcome == FLD_LACKS);
+    state->has_news = false;
+    return outcome;
 }
 
 static int work_on_shelf(struct fld_work *w)
 {
     switch (w->kind) {
-    case WORK_KEEP:
-        return fld_keep(&w->shelf, &w->upload.labels, &w->upload.before, &w->err);
-    case WORK_STAGE:
-        return open_stage(w);
-    case WORK_SEAL:
-        return fld_stage_seal(&w->shelf, &w->upload, &w->err);
-    case WORK_PLACE:
-        return settle_stage(w);
+    case WORK_BEGIN:
+        return fld_shelf_begin_upload(&w->shelf, &w->capacity, &w->err);
+    case WORK_FORGET:
+        return fld_shelf_remove(&w->shelf, &w->err);
+    case WORK_STORE:
     case WORK_FOLLOW:
+        return follow_for_order(w);
     case WORK_LAUNCH:
-        return follow_wishes(w);
+        return follow_for_launch(w);
     case WORK_SWEEP: /* it names no volume */
         break;
     }
     return 0;
 }
 
+static int work_on_volume(struct fld_work *w, const char *directory)
+{
+    fld_shelf_close(&w->shelf);
+    int rc = fld_shelf_open(&w->shelf, w->agent->root, directory, &w->err);
+    if (rc == 0) {
+        rc = fld_migrate(&w->shelf, &w->err);
+    }
+    /* A disk that is too full for the migration must not keep a service from starting. */
+    if (rc < 0 && w->kind != WORK_FORGET) {
+        return rc;
+    }
+    rc = work_on_shelf(w);
+    /* The next order or launch repeats the wishes, so a full disk need not fail this one.
+     */
+    (void)fld_shelf_save(&w->shelf, NULL);
+    return rc;
+}
+
 static void do_work(void *arg)
 {
     struct fld_work *w = arg;
     if (w->kind == WORK_SWEEP) {
-        fld_shelves_sweep(w->agent->root, w->wall_ms - STAGE_FORGOTTEN_MS);
+        fld_shelves_sweep(w->agent->root, w->wall_ms);
     }
     for (size_t i = 0; i < w->directories.count && !w->has_wrong_files; i++) {
-        fld_shelf_close(&w->shelf);
-        int rc = fld_shelf_open(&w->shelf, w->agent->root, w->directories.v[i], &w->err);
-        if (rc == 0) {
-            rc = work_on_shelf(w);
-        }
+        int rc = work_on_volume(w, w->directories.v[i]);
         w->outcome = w->outcome < 0 ? w->outcome : rc;
     }
 }
@@ -141,25 +127,26 @@ static void do_work(void *arg)
 
 static json_t *encode_outcome(const struct fld_work *w)
 {
-    static const char *const names[] = {
-        [FLD_MATCHES] = "matches", [FLD_LACKS] = "lacks", [FLD_UNKNOWN] = "unknown"};
+    static const char *const names[] = {[FLD_MATCHES] = "matches",
+                                        [FLD_LACKS] = "lacks",
+                                        [FLD_OUTDATED] = "lacks",
+                                        [FLD_UNKNOWN] = "unknown"};
     const struct fld_state *state = &w->shelf.state;
     if (w->outcome < 0) {
         return json_pack("{s:b, s:b, s:o, s:b}", "ok", false, "attempted", true, "reason",
-                         plug_string(w->err.text), "too_large", w->outcome == -EFBIG);
+                         plug_string(w->err.text), "conflict", w->outcome == -ESTALE);
     }
     return json_pack("{s:b, s:s, s:o, s:o, s:I, s:b, s:I, s:I}", "ok", true, "state",
                      names[w->outcome], "labels", fld_labels_encode(&state->current),
                      "left", fld_texts_encode(&state->left), "left_count",
-                     (json_int_t)state->left_count, "news", w->has_news, "stage",
-                     (json_int_t)state->stage.number, "capacity",
-                     (json_int_t)w->capacity);
+                     (json_int_t)state->left_count, "news", w->has_news, "upload",
+                     (json_int_t)state->upload, "capacity", (json_int_t)w->capacity);
 }
 
 static void destroy_work(struct fld_work *w)
 {
     mu_strings_release(&w->directories);
-    fld_stage_release(&w->upload);
+    fld_version_release(&w->upload);
     fld_wishes_release(&w->wishes);
     fld_shelf_close(&w->shelf);
     free(w);
@@ -175,7 +162,7 @@ static void on_work_done(void *arg)
         plug_jobs_work(&a->jobs, do_work, on_work_done, a->queue.v[0]);
     }
     if (w->outcome < 0) {
-        a->host->log(a->host, MU_WARN, "cannot keep or restore the files of a folder",
+        a->host->log(a->host, MU_WARN, "cannot update the files of a bind mount",
                      "volume=%s error=%s", w->shelf.state.directory, w->err.text);
     }
     if (w->x != NULL) {
@@ -185,7 +172,9 @@ static void on_work_done(void *arg)
         a->host->http_reply(w->x, 200, NULL, 0, line, strlen(line));
     }
     if (w->launch_cb != NULL) {
-        w->launch_cb(w->launch_arg, w->has_wrong_files ? w->err.text : NULL);
+        mu_auto_free char *failure =
+            mu_xasprintf("put the release's files into a bind mount: %s", w->err.text);
+        w->launch_cb(w->launch_arg, w->has_wrong_files ? failure : NULL);
     }
     destroy_work(w);
 }
@@ -205,6 +194,7 @@ static void queue_work(struct fld_agent *a, struct fld_work *w, enum work_kind k
 
 bool fld_agent_prepare(struct fld_agent *a,
                        const struct mu_task_info *task,
+                       const struct mu_strings *directories,
                        plug_folders_cb cb,
                        void *arg)
 {
@@ -218,16 +208,14 @@ bool fld_agent_prepare(struct fld_agent *a,
         (!is_job && !plug_app_of_task(task->id.s, &app))) {
         return false;
     }
-    fld_wishes_add(&wishes, app.s, &task->labels, version_ms);
+    fld_wishes_add(&wishes, app.s, &task->labels, version_ms, is_job);
     if (wishes.count == 0) {
         return false;
     }
     struct fld_work *w = MU_NEW(struct fld_work);
     *w = (struct fld_work){.wishes = wishes, .launch_cb = cb, .launch_arg = arg};
-    mu_strings_copy(&w->directories, &task->own_volumes);
-    /* A migration needs the files of its release. But only apps choose among the kept
-     * versions, because a job may have another definition than they have. */
-    queue_work(a, w, is_job ? WORK_PLACE : WORK_LAUNCH);
+    mu_strings_copy(&w->directories, directories);
+    queue_work(a, w, WORK_LAUNCH);
     return true;
 }
 
@@ -244,16 +232,14 @@ static void on_master_left(void *arg)
 static enum work_kind kind_of_order(const json_t *order)
 {
     const char *step = plug_text(order, "step");
-    if (strcmp(step, "stage") == 0) {
-        return WORK_STAGE;
+    if (strcmp(step, "begin") == 0) {
+        return WORK_BEGIN;
     }
-    if (strcmp(step, "seal") == 0) {
-        return WORK_SEAL;
+    if (strcmp(step, "store") == 0) {
+        return WORK_STORE;
     }
-    if (strcmp(step, "place") == 0) {
-        return WORK_PLACE;
-    }
-    return strcmp(step, "follow") == 0 ? WORK_FOLLOW : WORK_KEEP;
+    /* A leader of version 0.6.0 announces a direct upload with the step "keep". */
+    return strcmp(step, "follow") == 0 ? WORK_FOLLOW : WORK_FORGET;
 }
 
 static void
@@ -281,7 +267,8 @@ on_order(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         destroy_work(w);
         return;
     }
-    fld_stage_decode(order, &w->upload);
+    fld_version_decode(order, &w->upload);
+    w->has_all_wishes = json_object_get(order, "wishes") != NULL;
     fld_wishes_decode(json_object_get(order, "wishes"), &w->wishes);
     w->x = x;
     a->host->http_on_close(x, on_master_left, w);
@@ -309,7 +296,7 @@ int fld_agent_start(struct fld_agent *a, struct plug_routes *routes, struct mu_e
     }
     static const struct plug_route rows[] = {
         {"POST", FLD_ORDER_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
-        {"POST", FLD_STAGE_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
+        {"POST", FLD_UPLOAD_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = a};
     int rc = plug_routes_add(routes, &table, err);

@@ -1,5 +1,5 @@
 /* The agent's side: the leader's orders, launches, and the removal of needless shelves.
- * One worker does them in turn, so a launch never sees half an exchange. Loop thread. */
+ * One worker does them in turn, so a launch never sees half a merge. Loop thread. */
 #ifndef FLD_AGENT_H
 #define FLD_AGENT_H
 
@@ -27,6 +27,7 @@ int fld_agent_start(struct fld_agent *a,
 /* As `prepare` of struct plug_folder_calls. */
 bool fld_agent_prepare(struct fld_agent *a,
                        const struct mu_task_info *task,
+                       const struct mu_strings *directories,
                        plug_folders_cb cb,
                        void *arg);
 void fld_agent_stop(struct fld_agent *a, mu_cb stopped_cb, void *arg);

@@ -1,7 +1,8 @@
 /* See codec.h. */
 #include "codec.h"
 
-enum { STATE_FORMAT = 1 };
+/* Format 1 has the same fields for the versions and the wishes (migration.h). */
+enum { STATE_FORMAT = 2 };
 
 json_t *fld_labels_encode(const struct mu_pairs *labels)
 {
@@ -12,7 +13,7 @@ json_t *fld_labels_encode(const struct mu_pairs *labels)
     return json;
 }
 
-void fld_labels_decode(json_t *json, struct mu_pairs *out)
+static void decode_labels(json_t *json, struct mu_pairs *out)
 {
     const char *key;
     const json_t *value;
@@ -28,11 +29,11 @@ json_t *fld_wishes_encode(const struct fld_wishes *all)
     json_t *json = json_array();
     for (size_t i = 0; i < all->count; i++) {
         const struct fld_wish *w = &all->v[i];
-        json_array_append_new(json, json_pack("{s:s, s:s, s:s, s:I, s:I, s:b}", "app",
-                                              w->app, "label", w->label, "hash", w->hash,
-                                              "version", (json_int_t)w->version_ms,
-                                              "since", (json_int_t)w->since_ms,
-                                              "overtaken", w->is_overtaken));
+        json_array_append_new(json,
+                              json_pack("{s:s, s:s, s:s, s:I, s:I, s:b}", "app", w->app,
+                                        "label", w->label, "hash", w->hash, "version",
+                                        (json_int_t)w->version_ms, "since",
+                                        (json_int_t)w->since_ms, "job", w->is_of_job));
     }
     return json;
 }
@@ -47,29 +48,10 @@ void fld_wishes_decode(const json_t *json, struct fld_wishes *out)
                                    .hash = mu_xstrdup(plug_text(one, "hash")),
                                    .version_ms = plug_number(one, "version"),
                                    .since_ms = plug_number(one, "since"),
-                                   .is_overtaken =
-                                       json_is_true(json_object_get(one, "overtaken"))};
+                                   .is_of_job =
+                                       json_is_true(json_object_get(one, "job"))};
         MU_VEC_PUSH(out, w);
     }
-}
-
-static json_t *encode_stage(const struct fld_stage *stage)
-{
-    return json_pack("{s:I, s:s*, s:o, s:o, s:o, s:b}", "stage",
-                     (json_int_t)stage->number, "base", stage->base, "labels",
-                     fld_labels_encode(&stage->labels), "before",
-                     fld_labels_encode(&stage->before), "awaited",
-                     fld_wishes_encode(&stage->awaited), "has_begun", stage->has_begun);
-}
-
-void fld_stage_decode(const json_t *json, struct fld_stage *out)
-{
-    out->number = plug_number(json, "stage");
-    out->base = mu_xstrdup(plug_text(json, "base"));
-    fld_labels_decode(json_object_get(json, "labels"), &out->labels);
-    fld_labels_decode(json_object_get(json, "before"), &out->before);
-    fld_wishes_decode(json_object_get(json, "awaited"), &out->awaited);
-    out->has_begun = json_is_true(json_object_get(json, "has_begun"));
 }
 
 json_t *fld_texts_encode(const struct mu_strings *texts)
@@ -81,27 +63,74 @@ json_t *fld_texts_encode(const struct mu_strings *texts)
     return json;
 }
 
+static void decode_texts(const json_t *json, struct mu_strings *out)
+{
+    size_t i;
+    const json_t *one;
+    json_array_foreach (json, i, one) {
+        if (json_is_string(one)) {
+            mu_strings_add(out, json_string_value(one));
+        }
+    }
+}
+
+char *fld_about_encode(const struct mu_pairs *labels)
+{
+    json_auto_t *json = json_pack("{s:o}", "labels", fld_labels_encode(labels));
+    return json_dumps(json, JSON_COMPACT);
+}
+
+void fld_about_decode(const char *text, struct fld_about *out)
+{
+    json_auto_t *json = json_loads(text, 0, NULL);
+    decode_labels(json_object_get(json, "labels"), &out->labels);
+    decode_texts(json_object_get(json, "listed"), &out->listed);
+    out->is_read_only = json_is_true(json_object_get(json, "readOnly"));
+}
+
+void fld_about_release(struct fld_about *about)
+{
+    mu_pairs_release(&about->labels);
+    mu_strings_release(&about->listed);
+}
+
+static json_t *encode_version(const struct fld_version *version)
+{
+    return json_pack("{s:I, s:o, s:b, s:b, s:o}", "number", (json_int_t)version->number,
+                     "labels", fld_labels_encode(&version->labels), "fresh",
+                     version->is_fresh, "fills", version->fills, "overwritten",
+                     fld_texts_encode(&version->overwritten));
+}
+
+void fld_version_decode(const json_t *json, struct fld_version *out)
+{
+    out->number = plug_number(json, "number");
+    decode_labels(json_object_get(json, "labels"), &out->labels);
+    out->is_fresh = json_is_true(json_object_get(json, "fresh"));
+    out->fills = json_is_true(json_object_get(json, "fills"));
+    decode_texts(json_object_get(json, "overwritten"), &out->overwritten);
+}
+
 char *fld_state_encode(const struct fld_state *s)
 {
     json_t *kept = json_array();
     for (size_t i = 0; i < s->kept.count; i++) {
-        json_array_append_new(kept, json_pack("{s:I, s:o}", "number",
-                                              (json_int_t)s->kept.v[i].number, "labels",
-                                              fld_labels_encode(&s->kept.v[i].labels)));
+        json_array_append_new(kept, encode_version(&s->kept.v[i]));
     }
     json_auto_t *json = json_pack("{s:i, s:o}", "format", STATE_FORMAT, "kept", kept);
     json_object_set_new(json, "directory", plug_string(s->directory));
+    json_object_set_new(json, "number", json_integer(s->number));
     json_object_set_new(json, "current", fld_labels_encode(&s->current));
-    json_object_set_new(json, "digest", json_integer(s->digest));
-    json_object_set_new(json, "digest_before", json_integer(s->digest_before));
+    json_object_set_new(json, "manifest", json_string(s->manifest));
+    json_object_set_new(json, "is_merging", json_boolean(s->is_merging));
     json_object_set_new(json, "last_number", json_integer(s->last_number));
+    json_object_set_new(json, "upload", json_integer(s->upload));
+    json_object_set_new(json, "added_bytes", json_integer(s->added_bytes));
+    json_object_set_new(json, "missed", json_integer(s->missed_ms));
     json_object_set_new(json, "wishes", fld_wishes_encode(&s->wishes));
     json_object_set_new(json, "left_count", json_integer(s->left_count));
     json_object_set_new(json, "left", fld_texts_encode(&s->left));
     json_object_set_new(json, "has_news", json_boolean(s->has_news));
-    if (s->stage.number != 0) {
-        json_object_set_new(json, "staged", encode_stage(&s->stage));
-    }
     return json_dumps(json, JSON_COMPACT);
 }
 
@@ -110,26 +139,25 @@ void fld_state_decode(const char *text, struct fld_state *out)
     size_t i;
     const json_t *one;
     json_auto_t *json = json_loads(text, 0, NULL);
-    if (plug_number(json, "format") != STATE_FORMAT) {
+    if (plug_number(json, "format") < 1 || plug_number(json, "format") > STATE_FORMAT) {
         return;
     }
     json_array_foreach (json_object_get(json, "kept"), i, one) {
-        struct fld_version version = {.number = plug_number(one, "number")};
-        fld_labels_decode(json_object_get(one, "labels"), &version.labels);
+        struct fld_version version = {0};
+        fld_version_decode(one, &version);
         MU_VEC_PUSH(&out->kept, version);
     }
     out->directory = mu_xstrdup(plug_text(json, "directory"));
-    fld_labels_decode(json_object_get(json, "current"), &out->current);
-    out->digest = plug_number(json, "digest");
-    out->digest_before = plug_number(json, "digest_before");
+    out->number = plug_number(json, "number");
+    decode_labels(json_object_get(json, "current"), &out->current);
+    vf_set_hash(out->manifest, plug_text(json, "manifest"));
+    out->is_merging = json_is_true(json_object_get(json, "is_merging"));
     out->last_number = plug_number(json, "last_number");
+    out->upload = plug_number(json, "upload");
+    out->added_bytes = plug_number(json, "added_bytes");
+    out->missed_ms = plug_number(json, "missed");
     fld_wishes_decode(json_object_get(json, "wishes"), &out->wishes);
     out->left_count = plug_number(json, "left_count");
-    json_array_foreach (json_object_get(json, "left"), i, one) {
-        if (json_is_string(one)) {
-            mu_strings_add(&out->left, json_string_value(one));
-        }
-    }
-    fld_stage_decode(json_object_get(json, "staged"), &out->stage);
+    decode_texts(json_object_get(json, "left"), &out->left);
     out->has_news = json_is_true(json_object_get(json, "has_news"));
 }

@@ -6,35 +6,29 @@
 #include "apps/app_borrows.h"
 #include "codec.h"
 #include "interfaces/folders.h"
-#include "interfaces/turns.h"
 #include "kit/codec_channel.h"
 #include "rights/viewer.h"
 #include "rights/walls.h"
 
-#define UNABLE_AGENT "the agent has --no-folders"
+#define UNABLE_AGENT "the agent has --no-folders, or is older than the masters"
 
 enum {
     LOOK_MS = 250,
     RETRY_MS = 3000,
-    STAGE_LOOK_MS = 60000,
-    SILENCE_MS = 80000,
+    SILENCE_MS = 300000,
     OWN_ORDERS_MAX = 16,
-    KEEP_BODY_MAX = 256 * 1024
+    BODY_MAX = 256 * 1024
 };
 
-enum folder_step { STEP_FOLLOW, STEP_KEEP, STEP_STAGE, STEP_SEAL, STEP_PLACE };
+enum folder_step { STEP_FOLLOW, STEP_BEGIN, STEP_STORE, STEP_FORGET };
 
 static const struct folder_step_rule {
-    const char *name, *failure;
-    bool is_for_stage, has_wishes;
-    int failure_status; /* if the agent has attempted the step */
+    const char *name, *path, *failure;
 } folder_steps[] = {
-    [STEP_FOLLOW] = {"follow", "replaced files cannot be restored", false, true, 502},
-    [STEP_KEEP] = {"keep", "replaced files cannot be kept", false, false, 502},
-    /* After 501 the CLI uploads directly, which also repairs a failed exchange. */
-    [STEP_STAGE] = {"stage", "new files cannot be staged", true, true, 501},
-    [STEP_SEAL] = {"seal", "new files cannot be staged", true, false, 409},
-    [STEP_PLACE] = {"place", "new files cannot be put in place", true, true, 409},
+    [STEP_FOLLOW] = {"follow", FLD_ORDER_PATH, "files cannot be put in place"},
+    [STEP_BEGIN] = {"begin", FLD_UPLOAD_PATH, "files cannot be kept for a rollback"},
+    [STEP_STORE] = {"store", FLD_UPLOAD_PATH, "files cannot be stored"},
+    [STEP_FORGET] = {"forget", FLD_UPLOAD_PATH, "kept files cannot be removed"},
 };
 
 struct due_volume {
@@ -49,9 +43,10 @@ struct fld_order {
     struct fld_wishes wishes;
     struct plug_channel *channel;
     struct mu_http_exchange *x; /* NULL: no client waits */
-    uint64_t jobs_serial;       /* see job_wishes.h */
     enum folder_step step;
     bool is_held, is_answered;
+    struct mu_strings deployments; /* of the apps that mount the volume */
+    bool awaits_migration;
 };
 
 static void on_look(void *arg);
@@ -84,16 +79,6 @@ static void unmark(struct fld_leader *l, const char *volume_id)
     free(due);
 }
 
-/* In its turn, an `apply` has sent files whose definitions are yet to come. */
-static bool is_being_applied(const struct fld_leader *l, const char *app_id)
-{
-    void *instance;
-    const struct plug_turn_calls *turns =
-        l->host->find_interface(l->host, PLUG_TURNS_INTERFACE, &instance);
-    int rc = turns != NULL ? turns->is_taken(instance, app_id) : 0;
-    return rc > 0 || rc == MU_E_UNAVAILABLE;
-}
-
 /* ---- orders ---- */
 
 static void locate_volume(void *arg, const void *row)
@@ -124,6 +109,7 @@ static void destroy_order(struct fld_order *o)
 {
     plug_channel_close(o->channel);
     fld_wishes_release(&o->wishes);
+    mu_strings_release(&o->deployments);
     free(o->owner);
     free(o->volume_id);
     free(o->name);
@@ -131,7 +117,7 @@ static void destroy_order(struct fld_order *o)
     free(o);
 }
 
-static void tell_of_exchange(const struct fld_order *o, const json_t *answer)
+static void tell_of_merge(const struct fld_order *o, const json_t *answer)
 {
     bool lacks = strcmp(plug_text(answer, "state"), "lacks") == 0;
     long long left = plug_number(answer, "left_count");
@@ -163,80 +149,85 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     }
     const char *reason = plug_text(answer, "reason");
     bool is_done = json_is_true(json_object_get(answer, "ok"));
-    bool is_too_large = json_is_true(json_object_get(answer, "too_large"));
-    bool is_unable = is_too_large || strcmp(reason, UNABLE_AGENT) == 0;
+    bool is_unable = strcmp(reason, UNABLE_AGENT) == 0;
     o->is_answered = true;
-    if (is_done ? o->step != STEP_PLACE : is_unable && o->step == STEP_FOLLOW) {
-        fld_job_wishes_remove(&l->of_jobs, o->volume_id, o->jobs_serial);
-    }
     if (o->x != NULL && is_done) {
         plug_reply(l->host, mu_steal(&o->x), 200, json_deep_copy(answer));
     } else if (o->x != NULL) {
-        const struct folder_step_rule *rule = &folder_steps[o->step];
-        int status = json_is_true(json_object_get(answer, "attempted"))
-                         ? rule->failure_status
-                         : 502;
+        int status = json_is_true(json_object_get(answer, "attempted")) ? 409 : 502;
         plug_refuse(l->host, mu_steal(&o->x), is_unable ? 501 : status, "The %s: %s.",
-                    rule->failure, reason);
+                    folder_steps[o->step].failure, reason);
     }
     if (json_is_true(json_object_get(answer, "news"))) {
-        tell_of_exchange(o, answer);
+        tell_of_merge(o, answer);
     }
-    /* The turn may have run out during a long copy, and its command will renew it. */
-    bool is_due = mu_map_get(&l->due, o->volume_id) != NULL;
-    bool must_repeat = o->step == STEP_FOLLOW && !is_done && !is_unable;
-    if (must_repeat || (o->step == STEP_KEEP && is_due)) {
+    /* A conflict stays until somebody deploys again. */
+    bool may_pass =
+        !is_done && !is_unable && !json_is_true(json_object_get(answer, "conflict"));
+    if (o->step == STEP_FOLLOW && (may_pass || o->awaits_migration)) {
         mark_due(l, o->owner, o->volume_id, RETRY_MS);
-    } else if (!is_due && plug_number(answer, "stage") != 0) {
-        /* The agent drops an abandoned stage when it hears that no app names it. */
-        mark_due(l, o->owner, o->volume_id, STAGE_LOOK_MS);
     }
     look_soon(l);
+}
+
+static void gather_wishes(void *arg, const void *row)
+{
+    struct fld_order *o = arg;
+    const struct mu_app_row *r = row;
+    const struct mu_app *app = r->app;
+    if (strcmp(app->id, o->owner) == 0 || plug_borrows_from(app, o->owner, o->name)) {
+        fld_wishes_add(&o->wishes, app->id, &app->labels, app->version_ms, false);
+        for (size_t i = 0; i < r->deployment_count; i++) {
+            mu_strings_add(&o->deployments, r->deployments[i]);
+        }
+    }
+}
+
+static void note_migration(void *arg, const void *row)
+{
+    ((struct fld_order *)arg)->awaits_migration |=
+        ((const struct mu_app_row *)row)->app->jobs_before.count > 0;
+}
+
+/* Old instances must not serve new files on the old schema. So in a release with a
+ * migration, the first launch that needs the files brings them. */
+static void look_for_migration(void *arg, const void *row)
+{
+    struct fld_order *o = arg;
+    const struct mu_core *core = o->leader->core;
+    const struct mu_deployment_row *d = row;
+    bool is_relevant = false;
+    for (size_t i = 0; i < o->deployments.count; i++) {
+        is_relevant |= strcmp(o->deployments.v[i], d->id) == 0;
+    }
+    for (size_t i = 0; is_relevant && d->undoes == NULL && i < d->affected_count; i++) {
+        (void)core->query(core, MU_Q_APPS, d->affected[i], note_migration, o);
+    }
 }
 
 /* Takes `body`. On success, the leader owns the order. */
 static bool send_order(struct fld_order *o, json_t *body)
 {
     struct fld_leader *l = o->leader;
-    struct plug_order order = {o->agent_id, FLD_ORDER_PATH, body, UNABLE_AGENT,
-                               SILENCE_MS};
-    if (folder_steps[o->step].is_for_stage) {
-        order.path = FLD_STAGE_PATH;
-    }
-    json_object_set_new(body, "step", json_string(folder_steps[o->step].name));
-    json_object_set_new(body, "volume", json_string(o->volume_id));
+    json_auto_t *owned = body;
     /* A move or a backup is copying a held volume. */
-    o->channel = o->is_held
-                     ? NULL
-                     : plug_channel_open(l->host, l->core, &order, on_agent_answer, o);
-    json_decref(body);
+    if (o->is_held || l->core->query(l->core, MU_Q_APPS, NULL, gather_wishes, o) < 0 ||
+        (o->deployments.count > 0 &&
+         l->core->query(l->core, MU_Q_DEPLOYMENTS, NULL, look_for_migration, o) < 0)) {
+        return false;
+    }
+    if (!o->awaits_migration) {
+        json_object_set_new(owned, "wishes", fld_wishes_encode(&o->wishes));
+    }
+    json_object_set_new(owned, "step", json_string(folder_steps[o->step].name));
+    json_object_set_new(owned, "volume", json_string(o->volume_id));
+    const struct plug_order order = {o->agent_id, folder_steps[o->step].path, owned,
+                                     UNABLE_AGENT, SILENCE_MS};
+    o->channel = plug_channel_open(l->host, l->core, &order, on_agent_answer, o);
     if (o->channel != NULL) {
         MU_VEC_PUSH(&l->orders, o);
     }
     return o->channel != NULL;
-}
-
-static void gather_wishes(void *arg, const void *row)
-{
-    struct fld_order *o = arg;
-    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
-    if (strcmp(app->id, o->owner) == 0 || plug_borrows_from(app, o->owner, o->name)) {
-        fld_wishes_add(&o->wishes, app->id, &app->labels, app->version_ms);
-    }
-}
-
-static bool send_wishes(struct fld_order *o)
-{
-    const struct mu_core *core = o->leader->core;
-    if (core->query(core, MU_Q_APPS, NULL, gather_wishes, o) < 0) {
-        return false;
-    }
-    /* A service may stay ahead of its jobs, and then its files must stay too. */
-    if (o->wishes.count > 0) {
-        fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
-    }
-    o->jobs_serial = fld_job_wishes_copy(&o->leader->of_jobs, o->volume_id, &o->wishes);
-    return send_order(o, json_pack("{s:o}", "wishes", fld_wishes_encode(&o->wishes)));
 }
 
 static bool has_order_for(const struct fld_leader *l, const char *volume_id)
@@ -261,15 +252,12 @@ static void on_look(void *arg)
     mu_map_foreach_safe (e, &l->due) {
         struct due_volume *due = e->value;
         if (due->from_ms > now_ms || l->orders.count >= OWN_ORDERS_MAX ||
-            has_order_for(l, e->key) || is_being_applied(l, due->owner)) {
+            has_order_for(l, e->key)) {
             continue;
         }
         struct fld_order *o = create_order(l, due->owner, e->key);
         due->from_ms = now_ms + RETRY_MS;
-        if (o->agent_id == NULL) {
-            fld_job_wishes_remove(&l->of_jobs, o->volume_id, UINT64_MAX);
-        }
-        if (o->agent_id == NULL || send_wishes(o)) {
+        if (o->agent_id == NULL || send_order(o, json_object())) {
             unmark(l, o->volume_id);
         }
         if (o->channel == NULL) {
@@ -308,43 +296,12 @@ static void mark_folders_of(void *arg, const void *row)
     }
 }
 
-struct followed_job {
-    struct fld_leader *leader;
-    const struct mu_app *task;
-    int64_t version_ms;
-};
-
-static void mark_home_for_job(void *arg, const void *row)
-{
-    const struct followed_job *job = arg;
-    const struct mu_home_row *h = row;
-    for (size_t i = 0; i < h->volume_count; i++) {
-        const char *id = h->volumes[i].persistence_id;
-        if (plug_borrows_from(job->task, h->app_id, h->volumes[i].container_path)) {
-            fld_job_wishes_add(&job->leader->of_jobs, id, job->task, job->version_ms);
-            mark_due(job->leader, h->app_id, id, 0);
-        }
-    }
-}
-
-void fld_leader_follow_job(struct fld_leader *l,
-                           const struct mu_app *task,
-                           int64_t version_ms)
-{
-    struct followed_job job = {l, task, version_ms};
-    for (size_t i = 0; l->watch != NULL && i < task->borrows.count; i++) {
-        const struct plug_borrow borrow = plug_borrow_at(task, i);
-        (void)l->core->query(l->core, MU_Q_HOMES, borrow.lender, mark_home_for_job, &job);
-    }
-}
-
 static void forget_orders(struct fld_leader *l)
 {
     mu_map_foreach_safe (e, &l->due) {
         unmark(l, e->key);
     }
     mu_map_release(&l->due);
-    fld_job_wishes_release(&l->of_jobs);
     for (size_t i = 0; i < l->orders.count; i++) {
         if (l->orders.v[i]->x != NULL) {
             plug_refuse(l->host, l->orders.v[i]->x, 503,
@@ -403,23 +360,10 @@ static void on_client_left(void *arg)
 
 static bool send_requested(struct fld_order *o, const json_t *body)
 {
-    static const char *const fields[] = {"labels", "before", "stage", "base", "awaited"};
-    if (folder_steps[o->step].has_wishes) {
-        return send_wishes(o);
-    }
-    if (o->step == STEP_KEEP) {
-        fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
-    }
-    /* If the command dies, the old files come back at the end of its turn. */
-    if (is_being_applied(o->leader, o->owner)) {
-        mark_due(o->leader, o->owner, o->volume_id, 0);
-    }
-    json_t *order = json_object();
-    for (size_t i = 0; i < MU_COUNT_OF(fields); i++) {
-        (void)json_object_set(order, fields[i],
-                              json_object_get(body, fields[i])); /* optional */
-    }
-    return send_order(o, order);
+    return send_order(o, json_pack("{s:O*, s:O*, s:O*}", "number",
+                                   json_object_get(body, "upload"), "fills",
+                                   json_object_get(body, "fills"), "overwritten",
+                                   json_object_get(body, "overwritten")));
 }
 
 static bool parse_folder_step(const char *name, enum folder_step *out)
@@ -438,16 +382,19 @@ static void on_folder_request(void *arg,
                               const struct mu_http_request *req)
 {
     struct fld_leader *l = arg;
-    json_auto_t *body = req->body_len <= KEEP_BODY_MAX
-                            ? json_loadb(req->body, req->body_len, 0, NULL)
-                            : NULL;
+    json_auto_t *body =
+        req->body_len <= BODY_MAX ? json_loadb(req->body, req->body_len, 0, NULL) : NULL;
     const char *owner = plug_text(body, "app");
     enum folder_step step;
+    if (strcmp(plug_text(body, "step"), "stage") == 0) {
+        plug_refuse(l->host, x, 409, PLUG_OLD_CLI_REFUSAL);
+        return;
+    }
     if (owner[0] != '/' || strlen(owner) >= MU_APP_ID_MAX ||
         !parse_folder_step(plug_text(body, "step"), &step)) {
         plug_refuse(l->host, x, 400,
-                    "The body needs an 'app', a 'volume', and the 'step' stage, seal, "
-                    "place, keep or follow, in at most 256 KiB.");
+                    "The body needs an 'app', a 'volume', and the 'step' begin, store, "
+                    "forget or follow, in at most 256 KiB.");
         return;
     }
     if (!may_change_files(l, x, owner)) {
@@ -457,8 +404,6 @@ static void on_folder_request(void *arg,
     o->step = step;
     if (o->agent_id == NULL) {
         plug_refuse(l->host, x, 422, "%s has no such volume.", owner);
-    } else if (step == STEP_FOLLOW && is_being_applied(l, owner)) {
-        plug_refuse(l->host, x, 409, "A 'muster apply' is sending files to this volume.");
     } else if (send_requested(o, body)) {
         o->x = x;
         l->host->http_on_close(x, on_client_left, o);

@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
-#include "base/vec.h"
+#include "apps/mounts/manifest.h"
 
 /* One name is enough, because the agent carries out one order at a time. */
-#define OWN_PART VF_PART "rollback"
+#define OWN_PART VF_PART "shelf"
 
 /* The texts of *out lie in `answer`. */
 static int ask_about(const char *top,
@@ -43,22 +43,67 @@ int fld_change(const char *top, const struct vf_entry *order, struct mu_error *e
     return ask_about(top, order, &answer, NULL, err);
 }
 
-void fld_merge(const char *top, struct merge *m)
+char *fld_read_link(const char *top, const char *path, const char *hash)
 {
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);
-    while (!merge_decide(m)) {
-        for (size_t i = 0; i < m->questions.count; i++) {
-            const struct vf_entry *question = &m->questions.v[i];
-            /* A path that cannot be read is a conflict, and must not stop a rollback. */
-            if (ask_about(top, question, &answer, NULL, NULL) < 0) {
-                continue;
-            }
-            const char *at = mu_buf_str(&answer), *end = at + answer.len;
-            for (struct vf_entry fact; vf_decode(&at, end, &fact);) {
-                merge_learn(m, question, fact);
-            }
+    const struct vf_entry order = {.kind = VF_STAT, .path = path, .size = 1};
+    struct vf_entry e;
+    bool is_link = ask_about(top, &order, &answer, &e, NULL) == 0 && e.kind == VF_LINK;
+    return is_link && strcmp(e.hash, hash) == 0 ? mu_xstrdup(e.target) : NULL;
+}
+
+/* Ask `count` questions, of which only a single one may be a VF_LIST. */
+static int ask_for_merge(const char *top,
+                         struct merge *m,
+                         const struct vf_entry *questions,
+                         size_t count,
+                         struct mu_error *err)
+{
+    MU_AUTO_BUF(orders, VF_ANSWER_MAX);
+    MU_AUTO_BUF(answer, VF_ANSWER_MAX);
+    for (size_t i = 0; i < count; i++) {
+        vf_encode(&questions[i], &orders);
+    }
+    int rc = vf_run(top, mu_buf_str(&orders), orders.len, NULL, &answer, err);
+    const char *at = mu_buf_str(&answer), *end = at + answer.len;
+    for (struct vf_entry fact; rc == 0 && vf_decode(&at, end, &fact);) {
+        merge_learn(m, questions, fact);
+        questions += questions->kind == VF_STAT;
+    }
+    return rc;
+}
+
+static int answer_questions(const char *top, struct merge *m, struct mu_error *err)
+{
+    enum { BATCH_MAX = 256 };
+    const struct vf_entry *all = m->questions.v;
+    for (size_t i = 0, count; i < m->questions.count; i += count) {
+        count = 1;
+        while (count < BATCH_MAX && i + count < m->questions.count &&
+               all[i].kind == VF_STAT && all[i + count].kind == VF_STAT) {
+            count++;
+        }
+        struct mu_error why = {0};
+        int rc = ask_for_merge(top, m, &all[i], count, &why);
+        /* A directory that passed for empty could hide the log of a database. */
+        if (all[i].kind == VF_LIST && rc < 0 && rc != -ENOENT && rc != -ENOTDIR) {
+            return mu_fail(err, rc, "%s", why.text);
+        }
+        /* A path that cannot be read is a conflict, and must not hide the others. */
+        for (size_t k = 0; rc < 0 && count > 1 && k < count; k++) {
+            (void)ask_for_merge(top, m, &all[i + k], 1, NULL);
         }
     }
+    return 0;
+}
+
+int fld_merge(const char *top, struct merge *m, struct mu_error *err)
+{
+    int rc = 0;
+    while (rc == 0 && !merge_decide(m)) {
+        rc = answer_questions(top, m, err);
+    }
+    return rc;
 }
 
 static int remove_part(const char *top, struct mu_error *err)
@@ -107,51 +152,56 @@ int fld_copy(const char *from,
     return rc < 0 ? rc : fld_change(to, &goal, err);
 }
 
-int fld_read(const char *top, const char *path, struct mu_buf *out, struct mu_error *err)
+int fld_read_pieces(
+    const char *top, const char *path, fld_piece_cb cb, void *arg, struct mu_error *err)
 {
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);
     struct vf_entry got = {0}, order = {.kind = VF_READ, .path = path};
     int rc;
     do {
         rc = ask_about(top, &order, &answer, &got, err);
-        if (rc == 0 && mu_buf_append(out, got.data, got.len) < 0) {
-            rc = mu_fail(err, -EFBIG, "'%s' is too large", path);
+        if (rc == 0 && (rc = cb(arg, (struct mu_slice){got.data, got.len})) < 0) {
+            rc = mu_fail(err, rc, "'%.150s': %s", path, mu_strerror(rc));
         }
         order.offset += VF_PIECE_BYTES;
     } while (rc == 0 && order.offset < got.size);
     return rc;
 }
 
+static int append_piece(void *arg, struct mu_slice bytes)
+{
+    return mu_buf_append(arg, bytes.data, bytes.len) < 0 ? -EFBIG : 0;
+}
+
+int fld_read(const char *top, const char *path, struct mu_buf *out, struct mu_error *err)
+{
+    return fld_read_pieces(top, path, append_piece, out, err);
+}
+
 int fld_write(const char *top,
               const char *path,
               const char *was,
-              struct mu_slice bytes,
+              const struct mu_buf *bytes,
               struct mu_error *err)
 {
+    if (!mu_buf_ok(bytes)) {
+        return mu_fail(err, -EFBIG, "the directory has too many files");
+    }
     struct vf_entry file = {.kind = VF_FILE,
                             .mode = 0600,
                             .uid = -1,
                             .gid = -1,
-                            .size = (int64_t)bytes.len,
+                            .size = (int64_t)bytes->len,
                             .path = path,
                             .target = OWN_PART};
     vf_set_hash(file.was, was);
-    int rc = add_to_part(top, 0, bytes, err);
-    return rc < 0 ? rc : fld_change(top, &file, err);
-}
-
-/* ---- lists ---- */
-
-static int compare_listed(const void *a, const void *b)
-{
-    return strcmp(((const struct vf_entry *)a)->path, ((const struct vf_entry *)b)->path);
-}
-
-void fld_list_sort(struct fld_list *list)
-{
-    if (list->count > 0) {
-        qsort(list->v, list->count, sizeof(*list->v), compare_listed);
+    int rc = 0;
+    for (size_t at = 0; rc == 0 && (at == 0 || at < bytes->len); at += VF_PIECE_BYTES) {
+        size_t len = bytes->len - at < VF_PIECE_BYTES ? bytes->len - at : VF_PIECE_BYTES;
+        rc = add_to_part(top, (int64_t)at, (struct mu_slice){mu_buf_str(bytes) + at, len},
+                         err);
     }
+    return rc < 0 ? rc : fld_change(top, &file, err);
 }
 
 int fld_list_read(const char *top,
@@ -159,51 +209,16 @@ int fld_list_read(const char *top,
                   struct fld_list *out,
                   struct mu_error *err)
 {
-    *out = (struct fld_list){.bytes.max = FLD_LIST_BYTES_MAX};
+    *out = (struct fld_list){.about = "", .bytes.max = FLD_LIST_BYTES_MAX};
     int rc = fld_read(top, path, &out->bytes, err);
-    const char *at = mu_buf_str(&out->bytes), *end = at + out->bytes.len;
-    for (struct vf_entry e; rc == 0 && vf_decode(&at, end, &e);) {
-        MU_VEC_PUSH(out, e);
+    if (rc == 0) {
+        out->about = manifest_decode(&out->bytes, &out->entries);
     }
-    fld_list_sort(out);
     return rc;
-}
-
-int fld_list_write(const char *top,
-                   const char *path,
-                   const char *was,
-                   const struct fld_list *list,
-                   struct mu_error *err)
-{
-    MU_AUTO_BUF(bytes, FLD_LIST_BYTES_MAX);
-    MU_AUTO_BUF(extras, FLD_LIST_BYTES_MAX);
-    for (size_t i = 0; i < list->count; i++) {
-        const struct vf_entry *e = &list->v[i];
-        if (strcmp(e->hash, VF_ABSENT) != 0 || strcmp(e->was, VF_ABSENT) != 0) {
-            vf_encode(e, e->is_extra ? &extras : &bytes);
-        }
-    }
-    (void)mu_buf_append(&bytes, mu_buf_str(&extras), extras.len);
-    if (!mu_buf_ok(&bytes) || !mu_buf_ok(&extras)) {
-        return mu_fail(err, -EFBIG, "the directory has too many files");
-    }
-    return fld_write(top, path, was, (struct mu_slice){mu_buf_str(&bytes), bytes.len},
-                     err);
-}
-
-struct vf_entry fld_list_get(const struct fld_list *list, const char *path)
-{
-    const struct vf_entry absent = {
-        .kind = VF_OTHER, .hash = VF_ABSENT, .was = VF_ABSENT, .path = path};
-    const struct vf_entry *found =
-        list->count > 0
-            ? bsearch(&absent, list->v, list->count, sizeof(absent), compare_listed)
-            : NULL;
-    return found != NULL ? *found : absent;
 }
 
 void fld_list_release(struct fld_list *list)
 {
-    MU_VEC_RELEASE(list);
+    MU_VEC_RELEASE(&list->entries);
     mu_buf_release(&list->bytes);
 }

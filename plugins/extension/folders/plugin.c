@@ -1,4 +1,4 @@
-/* The extension `folders`: a rollback restores the files of a mounted folder. See
+/* The extension `folders`: a writable bind mount gets the files of its release. See
  * README.md. */
 #include <muster/kind/extension.h>
 
@@ -18,16 +18,12 @@ struct folders {
 
 static bool prepare_folders(void *instance,
                             const struct mu_task_info *task,
+                            const struct mu_strings *directories,
                             plug_folders_cb cb,
                             void *arg)
 {
-    return fld_agent_prepare(&((struct folders *)instance)->agent, task, cb, arg);
-}
-
-static void
-follow_job_folders(void *instance, const struct mu_app *task, int64_t version_ms)
-{
-    fld_leader_follow_job(&((struct folders *)instance)->leader, task, version_ms);
+    return fld_agent_prepare(&((struct folders *)instance)->agent, task, directories, cb,
+                             arg);
 }
 
 static int folders_create(const struct mu_host *host,
@@ -83,8 +79,8 @@ static void folders_destroy(void *instance)
 }
 
 static const struct mu_api_ops folders_ops = {sizeof(folders_ops), folders_attach};
-static const struct plug_folder_calls folder_calls = {
-    sizeof(folder_calls), prepare_folders, follow_job_folders};
+static const struct plug_folder_calls folder_calls = {sizeof(folder_calls),
+                                                      prepare_folders};
 static const struct mu_interface folders_offers[] = {
     {PLUG_FOLDERS_INTERFACE, &folder_calls}, {0}};
 
@@ -93,7 +89,8 @@ MU_PLUGIN_DEFINE(extension_folders) = {
     .kind = MU_KIND_EXTENSION,
     .name = "folders",
     .version = MU_PLUGIN_VERSION,
-    .summary = "restores a Compose project's bind-mounted files on rollback",
+    .summary =
+        "gives a Compose project's writable bind mounts the files of their release",
     .ops = &folders_ops,
     .create = folders_create,
     .start = folders_start,

@@ -6,15 +6,28 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "apps/app_secrets.h"
 #include "apps/applying/shelf_paths.h"
+#include "apps/mounts/manifest.h"
 #include "codec.h"
+#include "interfaces/folders.h"
 #include "kit/files.h"
 #include "kit/tree.h"
 
 #define STATE_FILE "state"
+#define SNAPSHOT "snapshot-"
+#define PACK "pack-"
+
+enum {
+    /* A restore removes the volume before the next one exists. */
+    MISSED_MS_MAX = 60 * 60 * 1000,
+    UPLOAD_IDLE_MS_MAX = 60 * 60 * 1000,
+    REPLACED_MS_MAX = 3 * 24 * 60 * 60 * 1000,
+    /* Freeing reads all snapshots, so a deploy waits for it only after large uploads. */
+    ADDED_BYTES_MAX = 64 << 20
+};
 
 static int load_state(struct fld_shelf *s, struct mu_error *err)
 {
@@ -31,7 +44,12 @@ int fld_shelf_open(struct fld_shelf *s,
 {
     *s = (struct fld_shelf){.root = root, .path = plug_shelf_path(root, directory)};
     int rc = load_state(s, err);
-    mu_text_set(&s->state.directory, directory);
+    if (s->state.directory == NULL || strcmp(s->state.directory, directory) != 0) {
+        s->state.manifest[0] = '\0';
+        s->state.is_merging = false;
+        mu_text_set(&s->state.directory, directory);
+    }
+    s->state.missed_ms = 0;
     return rc;
 }
 
@@ -42,100 +60,262 @@ void fld_shelf_close(struct fld_shelf *s)
     free(mu_steal(&s->path));
 }
 
-static int make_lasting_directory(const char *path)
+static int make_lasting_directory(const char *path, struct mu_error *err)
 {
     mu_auto_free char *above = mu_xasprintf("%s/..", path);
-    if (mkdir(path, 0700) < 0) {
-        return errno == EEXIST ? 0 : -errno;
-    }
-    return plug_sync_dir(above);
+    int rc = mkdir(path, 0700) < 0 ? -errno : plug_sync_dir(above);
+    return rc < 0 && rc != -EEXIST ? mu_fail(err, rc, "'%s': %s", path, mu_strerror(rc))
+                                   : 0;
 }
 
 int fld_shelf_make(const struct fld_shelf *s, struct mu_error *err)
 {
-    int rc = make_lasting_directory(s->root);
-    rc = rc < 0 ? rc : make_lasting_directory(s->path);
-    return rc < 0 ? mu_fail(err, rc, "'%s': %s", s->path, mu_strerror(rc)) : 0;
+    int rc = make_lasting_directory(s->root, err);
+    return rc < 0 ? rc : make_lasting_directory(s->path, err);
 }
 
 int fld_shelf_save(struct fld_shelf *s, struct mu_error *err)
 {
     mu_auto_free char *text = fld_state_encode(&s->state);
-    if (strcmp(text, mu_buf_str(&s->stored)) == 0) {
+    if (s->state.last_number == 0 || strcmp(text, mu_buf_str(&s->stored)) == 0) {
         return 0;
     }
     mu_buf_clear(&s->stored);
-    int rc = fld_write(s->path, STATE_FILE, VF_ANY, (struct mu_slice){text, strlen(text)},
-                       err);
-    (void)mu_buf_puts(&s->stored, rc == 0 ? text : ""); /* it only saves a write */
+    (void)mu_buf_puts(&s->stored, text); /* fld_write() checks the buffer */
+    int rc = fld_write(s->path, STATE_FILE, VF_ANY, &s->stored, err);
+    if (rc < 0) {
+        mu_buf_clear(&s->stored);
+    }
     return rc;
 }
 
-/* ---- files and versions ---- */
-
-bool fld_shelf_has(const struct fld_shelf *s, const char *hash)
+int fld_shelf_remove(struct fld_shelf *s, struct mu_error *err)
 {
-    return strcmp(fld_look(s->path, hash, true).hash, hash) == 0;
+    /* The state goes first, so that no crash leaves a snapshot without its contents. */
+    int rc = fld_change(s->path,
+                        &(struct vf_entry){.kind = VF_REMOVE, .path = STATE_FILE}, err);
+    if (rc < 0 && rc != -ENOENT) {
+        return rc;
+    }
+    fld_state_release(&s->state);
+    (void)plug_tree_remove(AT_FDCWD, s->path, NULL, NULL); /* or the next sweep */
+    return 0;
 }
 
-int fld_shelf_add_file(const struct fld_shelf *s,
-                       const char *path,
-                       const char *hash,
-                       struct mu_error *err)
+bool fld_shelf_owns_manifest(const struct fld_shelf *s)
 {
-    const struct vf_entry goal = {.mode = 0600, .uid = -1, .gid = -1, .path = hash};
-    int rc = fld_shelf_has(s, hash)
-                 ? 0
-                 : fld_copy(s->state.directory, path, s->path, goal, err);
-    /* A file that the service changes meanwhile will not be replaced. A torn copy fails
-     * the check of fld_shelf_has(). */
-    return rc == -ESTALE ? 0 : rc;
+    const struct vf_entry file = fld_look(s->state.directory, PLUG_SENT, false);
+    /* A task can put a file of any size there. */
+    return s->state.is_merging ||
+           (file.size <= FLD_LIST_BYTES_MAX &&
+            strcmp(fld_look(s->state.directory, PLUG_SENT, true).hash,
+                   s->state.manifest) == 0);
 }
 
-static char *list_name(int64_t number)
+int64_t fld_shelf_capacity(const struct fld_shelf *s)
 {
-    return mu_xasprintf("list-%" PRId64, number);
+    struct statvfs disk;
+    /* The volume is often on the same disk, and gets a second copy. */
+    return statvfs(s->path, &disk) == 0 ? (int64_t)(disk.f_bavail * disk.f_frsize / 2)
+                                        : 0;
 }
 
-static void drop_version(struct fld_state *state, size_t index)
+char *fld_shelf_pack_path(const struct fld_shelf *s, int64_t number)
 {
-    mu_pairs_release(&state->kept.v[index].labels);
+    return mu_xasprintf("%s/" PACK "%" PRId64, s->path, number);
+}
+
+char *fld_shelf_upload_path(const struct fld_shelf *s)
+{
+    return mu_xasprintf("%s/" PLUG_SHELF_UPLOAD "%" PRId64, s->path, s->state.upload);
+}
+
+/* ---- versions ---- */
+
+static char *snapshot_name(const struct fld_version *version)
+{
+    return mu_xasprintf(SNAPSHOT "%" PRId64, version->number);
+}
+
+static void drop_version(struct fld_state *state, struct fld_version *version)
+{
+    size_t index = (size_t)(version - state->kept.v);
+    fld_version_release(version);
     MU_VEC_REMOVE(&state->kept, index);
 }
 
 int fld_shelf_add_version(struct fld_shelf *s,
-                          const struct mu_pairs *labels,
-                          const struct fld_list *list,
+                          struct fld_version version,
+                          const struct fld_list *snapshot,
                           struct mu_error *err)
 {
-    struct fld_version version = {.number = ++s->state.last_number};
-    mu_auto_free char *name = list_name(version.number);
-    int rc = fld_list_write(s->path, name, VF_ANY, list, err);
+    MU_AUTO_BUF(bytes, FLD_LIST_BYTES_MAX);
+    mu_auto_free char *name = snapshot_name(&version);
+    manifest_encode_snapshot(&snapshot->entries, snapshot->about, &bytes);
+    int rc = fld_write(s->path, name, VF_ANY, &bytes, err);
     if (rc < 0) {
+        fld_version_release(&version);
         return rc;
     }
-    mu_pairs_copy(&version.labels, labels);
-    int same = fld_find_version(&s->state, labels);
-    if (same >= 0) {
-        drop_version(&s->state, (size_t)same);
+    struct fld_version *same = fld_find_version(&s->state, &version.labels);
+    if (same != NULL) {
+        drop_version(&s->state, same);
     }
     MU_VEC_INSERT(&s->state.kept, 0, version);
+    s->state.added_bytes += (int64_t)bytes.len;
     return 0;
 }
 
 int fld_shelf_read_version(const struct fld_shelf *s,
-                           size_t index,
+                           const struct fld_version *version,
                            struct fld_list *out,
                            struct mu_error *err)
 {
-    MU_PRE(index < s->state.kept.count);
-    mu_auto_free char *name = list_name(s->state.kept.v[index].number);
+    mu_auto_free char *name = snapshot_name(version);
     return fld_list_read(s->path, name, out, err);
 }
 
-/* ---- the limits ---- */
+void fld_shelf_set_current(struct fld_shelf *s, struct fld_version *version)
+{
+    struct fld_state *state = &s->state;
+    struct fld_version used = {.number = version->number, .labels = version->labels};
+    version->labels = (struct mu_pairs){0};
+    drop_version(state, version);
+    /* The checks of the CLI were about the files that the volume had before. */
+    for (size_t i = 0; i < state->kept.count; i++) {
+        state->kept.v[i].fills = false;
+        mu_strings_release(&state->kept.v[i].overwritten);
+    }
+    MU_VEC_INSERT(&state->kept, 0, used);
+    state->number = used.number;
+    mu_pairs_release(&state->current);
+    mu_pairs_copy(&state->current, &used.labels);
+    vf_set_hash(state->manifest, fld_look(state->directory, PLUG_SENT, true).hash);
+    state->is_merging = false;
+}
 
-/* The names are sorted. A directory that cannot be read has none. */
+/* ---- freeing space ---- */
+
+struct extent {
+    int64_t pack, offset, size;
+};
+
+struct extents {
+    struct extent *v; /* sorted, and without duplicates */
+    size_t count, cap;
+};
+
+static int compare_extents(const void *a, const void *b)
+{
+    const struct extent *x = a, *y = b;
+    if (x->pack != y->pack) {
+        return x->pack < y->pack ? -1 : 1;
+    }
+    return (x->offset > y->offset) - (x->offset < y->offset);
+}
+
+/* Add the contents that only this version has, unless they exceed *io_budget. Returns
+ * whether it has added them, or an error. */
+static int add_extents(const struct fld_shelf *s,
+                       const struct fld_version *version,
+                       int64_t *io_budget,
+                       struct extents *all)
+{
+    struct fld_list list;
+    size_t known = all->count;
+    int rc = fld_shelf_read_version(s, version, &list, NULL);
+    for (size_t i = 0; i < list.entries.count; i++) {
+        const struct vf_entry *e = &list.entries.v[i];
+        const struct extent one = {e->time_s, e->offset, e->size};
+        if (one.pack != 0 && one.size > 0 && (!e->is_fill || version->is_fresh) &&
+            (known == 0 ||
+             bsearch(&one, all->v, known, sizeof(one), compare_extents) == NULL)) {
+            MU_VEC_PUSH(all, one);
+            *io_budget -= one.size;
+        }
+    }
+    fld_list_release(&list);
+    if (rc < 0 || *io_budget < 0) {
+        all->count = known;
+        return rc == -ENOENT ? 0 : rc;
+    }
+    if (all->count > known) {
+        qsort(all->v, all->count, sizeof(*all->v), compare_extents);
+    }
+    return 1;
+}
+
+static int drop_old_versions(struct fld_shelf *s, struct extents *out)
+{
+    struct fld_state *state = &s->state;
+    const struct fld_version *chosen = fld_choose(state, &state->current);
+    int64_t wanted = chosen != NULL ? chosen->number : 0, budget = FLD_OLDER_BYTES;
+    for (size_t i = 0; i < state->kept.count;) {
+        struct fld_version *version = &state->kept.v[i];
+        int64_t unlimited = INT64_MAX;
+        int stays = 0;
+        if (i < FLD_VERSIONS_MIN || version->number == wanted ||
+            version->number == state->number) {
+            stays = add_extents(s, version, &unlimited, out);
+        } else if (i < FLD_VERSIONS_MAX) {
+            stays = add_extents(s, version, &budget, out);
+        }
+        if (stays < 0) {
+            return stays;
+        }
+        if (stays > 0) {
+            i++;
+        } else {
+            drop_version(state, version);
+        }
+    }
+    return 0;
+}
+
+/* Punch holes between the extents that are in use. Returns false if there is none. */
+static bool thin_pack(const char *path, int64_t pack, const struct extents *used)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    int64_t end = 0;
+    struct stat st;
+    for (size_t i = 0; i < used->count; i++) {
+        const struct extent *e = &used->v[i];
+        if (e->pack != pack) {
+            continue;
+        }
+        if (e->offset > end) {
+            /* Without holes, the space stays until the whole pack is unused. */
+            (void)fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, end,
+                            e->offset - end);
+        }
+        end = e->offset + e->size > end ? e->offset + e->size : end;
+    }
+    if (fstat(fd, &st) == 0 && st.st_size > end && ftruncate(fd, end) < 0) {
+        /* The next call tries again. */
+    }
+    plug_close(fd);
+    return end > 0;
+}
+
+/* The number behind the prefix, or 0. */
+static int64_t number_in(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0
+               ? strtoll(name + strlen(prefix), NULL, 10)
+               : 0;
+}
+
+static bool is_needed(const struct fld_state *state, const char *name)
+{
+    bool is = strcmp(name, STATE_FILE) == 0 || strcmp(name, PLUG_SHELF_REPLACED) == 0 ||
+              (state->upload != 0 && number_in(name, PLUG_SHELF_UPLOAD) == state->upload);
+    for (size_t i = 0; i < state->kept.count; i++) {
+        is |= number_in(name, SNAPSHOT) == state->kept.v[i].number;
+    }
+    return is;
+}
+
+/* A directory that cannot be read has no names. */
 static void read_directory(const char *path, struct mu_strings *out)
 {
     struct dirent **entries = NULL;
@@ -148,120 +328,99 @@ static void read_directory(const char *path, struct mu_strings *out)
         free(entries[i]);
     }
     free((void *)entries);
-    if (out->count > 0) {
-        qsort(out->v, out->count, sizeof(*out->v), plug_compare_texts);
-    }
 }
 
-struct stock {
-    const struct fld_shelf *shelf;
-    struct mu_strings names;
-    size_t
-        *needed_from; /* for each name: with how many versions it is needed; 0: never */
-    int64_t bytes;
-};
-
-static void mark_needed(struct stock *k, const char *name, size_t version_count)
+/* What fails here is repeated by a later call. */
+static void free_unused(struct fld_shelf *s)
 {
-    char **found = k->names.count > 0 ? bsearch(&name, k->names.v, k->names.count,
-                                                sizeof(name), plug_compare_texts)
-                                      : NULL;
-    if (found != NULL && k->needed_from[found - k->names.v] == 0) {
-        k->needed_from[found - k->names.v] = version_count;
-        k->bytes += fld_look(k->shelf->path, name, false).size;
+    struct extents used = {0};
+    struct mu_strings names = {0};
+    if (drop_old_versions(s, &used) == 0 && fld_shelf_save(s, NULL) == 0) {
+        read_directory(s->path, &names);
+        s->state.added_bytes = 0;
     }
-}
-
-static int mark_version(struct stock *k, size_t index, struct mu_error *err)
-{
-    struct fld_list list;
-    mu_auto_free char *name = list_name(k->shelf->state.kept.v[index].number);
-    int rc = fld_shelf_read_version(k->shelf, index, &list, err);
-    mark_needed(k, name, index + 1);
-    for (size_t i = 0; i < list.count; i++) {
-        mark_needed(k, list.v[i].hash, index + 1);
-    }
-    fld_list_release(&list);
-    return rc == -ENOENT ? 0 : rc;
-}
-
-int fld_shelf_prune(struct fld_shelf *s, struct mu_error *err)
-{
-    struct stock k = {.shelf = s};
-    read_directory(s->path, &k.names);
-    k.needed_from = mu_xcalloc(k.names.count + 1, sizeof(*k.needed_from));
-    int rc = 0;
-    size_t count = 0;
-    for (; rc == 0 && count < s->state.kept.count && count < FLD_VERSIONS_MAX; count++) {
-        rc = mark_version(&k, count, err);
-        if (count >= 2 && k.bytes > FLD_SHELF_BYTES) {
-            break;
+    for (size_t i = 0; i < names.count; i++) {
+        mu_auto_free char *path = mu_xasprintf("%s/%s", s->path, names.v[i]);
+        int64_t pack = number_in(names.v[i], PACK);
+        if (pack != 0 ? !thin_pack(path, pack, &used)
+                      : !is_needed(&s->state, names.v[i])) {
+            (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL);
         }
     }
-    while (rc == 0 && s->state.kept.count > count) {
-        drop_version(&s->state, count);
-    }
-    rc = rc < 0 ? rc : fld_shelf_save(s, err);
-    mu_auto_free char *stage = plug_stage_path(s->path, s->state.stage.number);
-    for (size_t i = 0; rc == 0 && i < k.names.count; i++) {
-        mu_auto_free char *path = mu_xasprintf("%s/%s", s->path, k.names.v[i]);
-        if (strcmp(k.names.v[i], STATE_FILE) != 0 && strcmp(path, stage) != 0 &&
-            (k.needed_from[i] == 0 || k.needed_from[i] > count)) {
-            (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL); /* or the next call */
-        }
-    }
-    mu_strings_release(&k.names);
-    free(k.needed_from);
-    return rc;
+    mu_strings_release(&names);
+    MU_VEC_RELEASE(&used);
 }
 
-int fld_shelf_add_stage(struct fld_shelf *s, struct mu_error *err)
+int fld_shelf_begin_upload(struct fld_shelf *s,
+                           int64_t *out_capacity,
+                           struct mu_error *err)
 {
+    mu_auto_free char *earlier = fld_shelf_upload_path(s);
+    (void)plug_tree_remove(AT_FDCWD, earlier, NULL, NULL); /* or the next sweep */
     int rc = fld_shelf_make(s, err);
     if (rc < 0) {
         return rc;
     }
-    fld_stage_release(&s->state.stage);
-    s->state.stage.number = ++s->state.last_number;
-    rc = fld_shelf_prune(s, err);
+    if (s->state.added_bytes > ADDED_BYTES_MAX) {
+        free_unused(s);
+    }
+    s->state.upload = ++s->state.last_number;
+    rc = fld_shelf_save(s, err);
     if (rc < 0) {
         return rc;
     }
-    mu_auto_free char *path = plug_stage_path(s->path, s->state.stage.number);
-    rc = make_lasting_directory(path);
-    return rc < 0 ? mu_fail(err, rc, "'%s': %s", path, mu_strerror(rc)) : 0;
+    mu_auto_free char *path = fld_shelf_upload_path(s);
+    *out_capacity = fld_shelf_capacity(s);
+    return make_lasting_directory(path, err);
 }
 
-int fld_shelf_drop_stage(struct fld_shelf *s, struct mu_error *err)
+static void remove_if_older(const char *path, int64_t since_ms)
 {
-    fld_stage_release(&s->state.stage);
-    return fld_shelf_prune(s, err);
-}
-
-void fld_shelf_expire_stage(struct fld_shelf *s, int64_t since_ms)
-{
-    mu_auto_free char *path = plug_stage_path(s->path, s->state.stage.number);
     struct stat st;
-    bool is_old = stat(path, &st) == 0 ? st.st_mtime < since_ms / 1000 : errno == ENOENT;
-    if (s->state.stage.number != 0 && is_old) {
-        /* The files go first, because they may have left no space for the state. */
-        (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL);
-        (void)fld_shelf_drop_stage(s, NULL); /* the next call tries both again */
+    if (stat(path, &st) == 0 && st.st_mtime < since_ms / 1000) {
+        (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL); /* or the next sweep */
     }
 }
 
-void fld_shelves_sweep(const char *root, int64_t since_ms)
+static void sweep_shelf(struct fld_shelf *s, int64_t wall_ms)
+{
+    struct fld_state *state = &s->state;
+    bool is_missed =
+        state->directory != NULL && access(state->directory, F_OK) < 0 && errno == ENOENT;
+    if (state->directory == NULL || (is_missed && state->missed_ms != 0 &&
+                                     state->missed_ms < wall_ms - MISSED_MS_MAX)) {
+        (void)fld_shelf_remove(s, NULL); /* or the next sweep */
+        return;
+    }
+    /* A shelf of version 0.6.0 waits for its migration. */
+    mu_auto_free char *own_path = plug_shelf_path(s->root, state->directory);
+    if (strcmp(own_path, s->path) != 0 && !is_missed) {
+        return;
+    }
+    mu_auto_free char *upload = fld_shelf_upload_path(s);
+    mu_auto_free char *replaced = mu_xasprintf("%s/" PLUG_SHELF_REPLACED, s->path);
+    remove_if_older(upload, wall_ms - UPLOAD_IDLE_MS_MAX);
+    remove_if_older(replaced, wall_ms - REPLACED_MS_MAX);
+    if (!is_missed) {
+        state->missed_ms = 0;
+    } else if (state->missed_ms == 0) {
+        state->missed_ms = wall_ms;
+    }
+    if (state->added_bytes > 0) {
+        free_unused(s);
+    }
+    (void)fld_shelf_save(s, NULL); /* or the next sweep */
+}
+
+void fld_shelves_sweep(const char *root, int64_t wall_ms)
 {
     struct mu_strings names = {0};
     read_directory(root, &names);
     for (size_t i = 0; i < names.count; i++) {
-        struct fld_shelf s = {.path = mu_xasprintf("%s/%s", root, names.v[i])};
-        if (load_state(&s, NULL) == 0 &&
-            (s.state.directory == NULL ||
-             (access(s.state.directory, F_OK) < 0 && errno == ENOENT))) {
-            (void)plug_tree_remove(AT_FDCWD, s.path, NULL, NULL); /* or the next sweep */
-        } else if (!s.state.stage.has_begun) {
-            fld_shelf_expire_stage(&s, since_ms);
+        struct fld_shelf s = {.root = root,
+                              .path = mu_xasprintf("%s/%s", root, names.v[i])};
+        if (load_state(&s, NULL) == 0) {
+            sweep_shelf(&s, wall_ms);
         }
         fld_shelf_close(&s);
     }

@@ -1,21 +1,17 @@
-/* A shelf is the directory in which an agent keeps the replaced files of one volume. It
- * lies outside the volume, so no service can serve or change them. It has the file
- * "state", a file "list-NUMBER" for each version, and files and links named by their
- * hash. In a list, `was` is the hash that the volume's record had, and `hash` the one to
- * restore. The functions block. One thread at a time. */
+/* A shelf is the directory in which an agent keeps the snapshots of one volume
+ * (apps/mounts/manifest.h). It lies outside the volume, so no service can serve or change
+ * them. It has the file "state", a file "snapshot-NUMBER" for each version, and the
+ * files' contents in files "pack-NUMBER", which the snapshots share. A file counts only
+ * when the state names it. The functions block. One thread at a time. */
 #ifndef FLD_SHELF_H
 #define FLD_SHELF_H
 
 #include "paths.h"
 #include "versions.h"
 
-/* One version may have FLD_VERSION_BYTES_MAX. The last two always stay. Older ones stay
- * while all together fit into FLD_SHELF_BYTES. */
-enum {
-    FLD_VERSIONS_MAX = 10,
-    FLD_VERSION_BYTES_MAX = 1 << 30,
-    FLD_SHELF_BYTES = 256 << 20
-};
+/* The version of the volume, the wanted one, and the last FLD_VERSIONS_MIN always stay.
+ * Older ones stay while their own contents fit into FLD_OLDER_BYTES. */
+enum { FLD_VERSIONS_MIN = 2, FLD_VERSIONS_MAX = 10, FLD_OLDER_BYTES = 256 << 20 };
 
 struct fld_shelf {
     const char *root; /* borrowed: the directory of all shelves */
@@ -31,32 +27,36 @@ int fld_shelf_open(struct fld_shelf *s,
                    struct mu_error *err);
 void fld_shelf_close(struct fld_shelf *s);
 int fld_shelf_make(const struct fld_shelf *s, struct mu_error *err);
+/* A volume that has never got a number on a shelf gets no shelf. */
 int fld_shelf_save(struct fld_shelf *s, struct mu_error *err);
+int fld_shelf_remove(struct fld_shelf *s, struct mu_error *err);
+/* Whether the volume's manifest is the one that a merge from this shelf has written. */
+bool fld_shelf_owns_manifest(const struct fld_shelf *s);
+/* How many bytes the shelf may still take. */
+int64_t fld_shelf_capacity(const struct fld_shelf *s);
 
-bool fld_shelf_has(const struct fld_shelf *s, const char *hash);
-/* Copy a file or link of the volume, if it still has this hash. */
-int fld_shelf_add_file(const struct fld_shelf *s,
-                       const char *path,
-                       const char *hash,
-                       struct mu_error *err);
-/* The version replaces one with the same labels. It counts after fld_shelf_save(). */
+/* The caller frees the results. */
+char *fld_shelf_pack_path(const struct fld_shelf *s, int64_t number);
+char *fld_shelf_upload_path(const struct fld_shelf *s);
+
+/* Make an empty directory for state.upload, in place of any earlier one. */
+int fld_shelf_begin_upload(struct fld_shelf *s,
+                           int64_t *out_capacity,
+                           struct mu_error *err);
+/* Takes `version`, which replaces one with the same labels. */
 int fld_shelf_add_version(struct fld_shelf *s,
-                          const struct mu_pairs *labels,
-                          const struct fld_list *list,
+                          struct fld_version version,
+                          const struct fld_list *snapshot,
                           struct mu_error *err);
+/* The caller releases `out` in any case. */
 int fld_shelf_read_version(const struct fld_shelf *s,
-                           size_t index,
+                           const struct fld_version *version,
                            struct fld_list *out,
                            struct mu_error *err);
-/* Drop the versions beyond the limits, save the state, and remove what nothing needs. */
-int fld_shelf_prune(struct fld_shelf *s, struct mu_error *err);
+/* Record that the volume has this element of state.kept, and move it to the front. */
+void fld_shelf_set_current(struct fld_shelf *s, struct fld_version *version);
 
-/* Make an empty directory for a new stage (stage.h), in place of any earlier one. */
-int fld_shelf_add_stage(struct fld_shelf *s, struct mu_error *err);
-int fld_shelf_drop_stage(struct fld_shelf *s, struct mu_error *err);
-/* Drop the stage if nothing was uploaded to it since this wall-clock time. */
-void fld_shelf_expire_stage(struct fld_shelf *s, int64_t since_ms);
-/* Remove the shelves of volumes that are gone, and expire the stages of the others. */
-void fld_shelves_sweep(const char *root, int64_t since_ms);
+/* Remove the shelves of volumes that are gone, and what the others do not need. */
+void fld_shelves_sweep(const char *root, int64_t wall_ms);
 
 #endif

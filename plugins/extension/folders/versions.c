@@ -4,11 +4,14 @@
 #include "interfaces/folders.h"
 #include "kit/texts.h"
 
-static struct fld_wish
-make_wish(const char *app, const char *label, const char *hash, int64_t version_ms)
+static struct fld_wish copy_wish(const char *app,
+                                 const char *label,
+                                 const char *hash,
+                                 int64_t version_ms,
+                                 bool is_of_job)
 {
     return (struct fld_wish){mu_xstrdup(app), mu_xstrdup(label), mu_xstrdup(hash),
-                             version_ms,      version_ms,        false};
+                             version_ms,      version_ms,        is_of_job};
 }
 
 static void drop_wish(struct fld_wishes *all, size_t i)
@@ -22,12 +25,13 @@ static void drop_wish(struct fld_wishes *all, size_t i)
 void fld_wishes_add(struct fld_wishes *all,
                     const char *app,
                     const struct mu_pairs *labels,
-                    int64_t version_ms)
+                    int64_t version_ms,
+                    bool is_of_job)
 {
     for (size_t i = 0; i < labels->count; i++) {
         if (plug_is_files_label(&labels->v[i])) {
-            MU_VEC_PUSH(all,
-                        make_wish(app, labels->v[i].key, labels->v[i].value, version_ms));
+            MU_VEC_PUSH(all, copy_wish(app, labels->v[i].key, labels->v[i].value,
+                                       version_ms, is_of_job));
         }
     }
 }
@@ -40,20 +44,16 @@ void fld_wishes_release(struct fld_wishes *all)
     MU_VEC_RELEASE(all);
 }
 
-void fld_stage_release(struct fld_stage *stage)
+void fld_version_release(struct fld_version *version)
 {
-    mu_pairs_release(&stage->labels);
-    mu_pairs_release(&stage->before);
-    fld_wishes_release(&stage->awaited);
-    free(stage->base);
-    *stage = (struct fld_stage){0};
+    mu_pairs_release(&version->labels);
+    mu_strings_release(&version->overwritten);
 }
 
 void fld_state_release(struct fld_state *s)
 {
-    fld_stage_release(&s->stage);
     for (size_t i = 0; i < s->kept.count; i++) {
-        mu_pairs_release(&s->kept.v[i].labels);
+        fld_version_release(&s->kept.v[i]);
     }
     MU_VEC_RELEASE(&s->kept);
     fld_wishes_release(&s->wishes);
@@ -72,15 +72,18 @@ bool fld_same_labels(const struct mu_pairs *a, const struct mu_pairs *b)
     return is_same;
 }
 
-int fld_find_version(const struct fld_state *s, const struct mu_pairs *labels)
+struct fld_version *fld_find_version(const struct fld_state *s,
+                                     const struct mu_pairs *labels)
 {
     for (size_t i = 0; i < s->kept.count; i++) {
         if (fld_same_labels(&s->kept.v[i].labels, labels)) {
-            return (int)i;
+            return &s->kept.v[i];
         }
     }
-    return FLD_NOT_KEPT;
+    return NULL;
 }
+
+/* ---- wishes ---- */
 
 static struct fld_wish *find_wish(const struct fld_wishes *all, const struct fld_wish *w)
 {
@@ -93,15 +96,29 @@ static struct fld_wish *find_wish(const struct fld_wishes *all, const struct fld
     return NULL;
 }
 
+static void drop_wishes_of_job(struct fld_wishes *all, int64_t until_ms)
+{
+    for (size_t i = all->count; i-- > 0;) {
+        if (all->v[i].is_of_job && all->v[i].version_ms <= until_ms) {
+            drop_wish(all, i);
+        }
+    }
+}
+
 static bool note_wish(struct fld_wishes *all, const struct fld_wish *w)
 {
+    /* If a migration fails, its rollback is the next version that the agent sees of the
+     * app, and names the files that it has always named. */
+    if (!w->is_of_job) {
+        drop_wishes_of_job(all, w->version_ms);
+    }
     struct fld_wish *known = find_wish(all, w);
     /* An old instance that starts again during a release must not take the files back. */
     if (known != NULL && known->version_ms >= w->version_ms) {
         return false;
     }
     /* Neither may a scaling or a restart, if another service has chosen other files. */
-    if (known != NULL && !known->is_overtaken && strcmp(known->hash, w->hash) == 0) {
+    if (known != NULL && strcmp(known->hash, w->hash) == 0) {
         known->version_ms = w->version_ms;
         return false;
     }
@@ -112,8 +129,9 @@ static bool note_wish(struct fld_wishes *all, const struct fld_wish *w)
     while (at < all->count && all->v[at].since_ms > w->version_ms) {
         at++;
     }
-    MU_VEC_INSERT(all, at, make_wish(w->app, w->label, w->hash, w->version_ms));
-    return true;
+    MU_VEC_INSERT(all, at,
+                  copy_wish(w->app, w->label, w->hash, w->version_ms, w->is_of_job));
+    return !w->is_of_job;
 }
 
 bool fld_note_wishes(struct fld_state *s, const struct fld_wishes *news, bool are_all)
@@ -124,71 +142,63 @@ bool fld_note_wishes(struct fld_state *s, const struct fld_wishes *news, bool ar
             drop_wish(&s->wishes, i);
         }
     }
+    /* An old cron job must not take back the files of a migration. Without an app, each
+     * run gets its own files. */
+    if (news->count > 0 && news->v[0].is_of_job) {
+        bool has_app = false;
+        for (size_t i = 0; i < s->wishes.count; i++) {
+            has_app |= !s->wishes.v[i].is_of_job;
+        }
+        drop_wishes_of_job(&s->wishes, has_app ? news->v[0].version_ms : INT64_MAX);
+    }
     for (size_t i = 0; i < news->count; i++) {
         has_changed |= note_wish(&s->wishes, &news->v[i]);
     }
     return has_changed;
 }
 
-bool fld_commits_stage(const struct fld_state *s, const struct fld_wishes *committed)
+/* ---- the choice ---- */
+
+static bool fulfils(const struct mu_pairs *labels, const struct fld_wish *w)
 {
-    for (size_t i = 0; i < committed->count; i++) {
-        const struct fld_wish *w = &committed->v[i];
-        const struct fld_wish *awaited = find_wish(&s->stage.awaited, w);
-        const struct fld_wish *known = find_wish(&s->wishes, w);
-        /* An instance of an earlier version may name the same files. */
-        bool is_outdated = known != NULL && known->version_ms > w->version_ms;
-        if (awaited != NULL && !is_outdated && strcmp(awaited->hash, w->hash) == 0) {
-            return true;
+    return plug_same_text(mu_pairs_get(labels, w->label), w->hash);
+}
+
+bool fld_is_wanted(const struct fld_wishes *wishes, const struct mu_pairs *labels)
+{
+    /* A label that the version lacks is about another volume of the app. */
+    for (size_t i = 0; i < wishes->count; i++) {
+        if (mu_pairs_get(labels, wishes->v[i].label) != NULL) {
+            return fulfils(labels, &wishes->v[i]);
         }
     }
-    return false;
+    return true;
 }
 
-void fld_overtake_wishes(struct fld_state *s)
+/* Services that share a volume may disagree. Then the latest change wins. */
+static bool is_better_version(const struct fld_wishes *wishes,
+                              const struct mu_pairs *labels,
+                              const struct mu_pairs *other)
 {
-    for (size_t i = 0; i < s->wishes.count; i++) {
-        struct fld_wish *known = &s->wishes.v[i];
-        known->is_overtaken |= find_wish(&s->stage.awaited, known) != NULL;
-    }
-}
-
-static const char *
-hash_in(const struct fld_state *s, int version, const struct fld_wish *w)
-{
-    return mu_pairs_get(version == FLD_CURRENT ? &s->current : &s->kept.v[version].labels,
-                        w->label);
-}
-
-static bool fulfils(const struct fld_state *s, int version, const struct fld_wish *w)
-{
-    return plug_same_text(hash_in(s, version, w), w->hash);
-}
-
-/* Services that share a folder may disagree. Then the latest change wins. */
-static bool is_better_version(const struct fld_state *s, int version, int other)
-{
-    for (size_t i = 0; i < s->wishes.count; i++) {
-        bool does = fulfils(s, version, &s->wishes.v[i]);
-        if (does != fulfils(s, other, &s->wishes.v[i])) {
+    for (size_t i = 0; i < wishes->count; i++) {
+        bool does = fulfils(labels, &wishes->v[i]);
+        if (does != fulfils(other, &wishes->v[i])) {
             return does;
         }
     }
     return false;
 }
 
-int fld_choose(const struct fld_state *s)
+struct fld_version *fld_choose(const struct fld_state *s,
+                               const struct mu_pairs *preferred)
 {
-    int best = FLD_CURRENT;
-    for (int i = 0; i < (int)s->kept.count; i++) {
-        best = is_better_version(s, i, best) ? i : best;
-    }
-    /* A label that neither version has is about another volume of the app. */
-    for (size_t i = 0; i < s->wishes.count; i++) {
-        const struct fld_wish *w = &s->wishes.v[i];
-        if (hash_in(s, best, w) != NULL || hash_in(s, FLD_CURRENT, w) != NULL) {
-            return fulfils(s, best, w) ? best : FLD_NOT_KEPT;
+    struct fld_version *best = fld_find_version(s, preferred);
+    const struct mu_pairs *labels = preferred;
+    for (size_t i = 0; i < s->kept.count; i++) {
+        if (is_better_version(&s->wishes, &s->kept.v[i].labels, labels)) {
+            best = &s->kept.v[i];
+            labels = &best->labels;
         }
     }
-    return best;
+    return fld_is_wanted(&s->wishes, labels) ? best : NULL;
 }

@@ -1,5 +1,5 @@
-/* What an agent knows of one folder, and the choice of its version. A version is named by
- * the labels PLUG_LABEL_FILES that `apply` has given the services with these files. The
+/* What an agent knows of one volume, and the choice of its version. A version is named by
+ * the labels PLUG_LABEL_FILES that the CLI has given the services with these files. The
  * functions are pure. */
 #ifndef FLD_VERSIONS_H
 #define FLD_VERSIONS_H
@@ -7,14 +7,14 @@
 #include <muster/task.h>
 
 #include "base/vec.h"
+#include "containers/volume_files.h"
 
-/* One such label of an app. */
+/* One such label of an app, or of the job that has started last. */
 struct fld_wish {
     char *app, *label, *hash;
-    int64_t version_ms; /* the app's newest known version */
+    int64_t version_ms; /* the newest known version of the definition */
     int64_t since_ms;   /* the version that has brought this hash */
-    bool
-        is_overtaken; /* a stage was placed for a newer version, which is not known yet */
+    bool is_of_job;
 };
 
 struct fld_wishes {
@@ -23,56 +23,53 @@ struct fld_wishes {
 };
 
 struct fld_version {
-    int64_t number; /* names its list on the shelf */
+    int64_t number; /* names its snapshot on the shelf */
     struct mu_pairs labels;
-};
-
-/* See stage.h. Only `number` is set until the stage is sealed. */
-struct fld_stage {
-    int64_t number; /* names its directory; 0: there is no stage */
-    char *base;     /* the hash of the volume's record when the CLI made its plan */
-    struct mu_pairs labels, before; /* of the new version, and of the old one */
-    struct fld_wishes awaited; /* the labels that the release changes in apps and jobs */
-    bool has_begun;            /* the volume may have some of the files */
+    /* The volume has never had it. The next two fields hold only for the first merge. */
+    bool is_fresh;
+    bool fills; /* the CLI has found the volume new */
+    struct mu_strings overwritten;
 };
 
 struct fld_state {
-    char *directory;         /* of the volume */
-    struct mu_pairs current; /* the version that the folder has, or is about to get */
-    /* Digests of the volume's record: with that version, and before an exchange that is
-     * not finished (else 0). Any other record is not from this history. */
-    int64_t digest, digest_before;
+    char *directory; /* of the volume */
+    /* The version that the volume got last, and the hash of its manifest then. Any other
+     * manifest comes from a restore, a move, an import or a direct upload. */
+    int64_t number;
+    struct mu_pairs current;
+    char manifest[VF_HASH_SIZE];
+    bool is_merging; /* a later merge has begun */
     int64_t last_number;
-    MU_VEC(struct fld_version) kept; /* the most recently replaced comes first */
+    int64_t upload;      /* the number of the directory that the CLI may fill; 0: none */
+    int64_t added_bytes; /* since unused contents were last freed */
+    int64_t missed_ms;   /* since when the volume is gone; 0: it is not */
+    MU_VEC(struct fld_version) kept; /* the most recently used comes first */
     struct fld_wishes wishes;        /* the most recently changed comes first */
-    /* The paths that the last exchange has left alone: their number, and the first few.
-     */
+    /* The paths that the last merge has left alone: their number, and the first few. */
     int64_t left_count;
     struct mu_strings left;
-    bool has_news; /* the leader has not heard of that exchange */
-    struct fld_stage stage;
+    bool has_news; /* the leader has not heard that an earlier version is back */
 };
-
-enum { FLD_CURRENT = -1, FLD_NOT_KEPT = -2 };
 
 void fld_wishes_add(struct fld_wishes *all,
                     const char *app,
                     const struct mu_pairs *labels,
-                    int64_t version_ms);
+                    int64_t version_ms,
+                    bool is_of_job);
 void fld_wishes_release(struct fld_wishes *all);
-void fld_stage_release(struct fld_stage *stage);
+void fld_version_release(struct fld_version *version);
 void fld_state_release(struct fld_state *s);
 bool fld_same_labels(const struct mu_pairs *a, const struct mu_pairs *b);
-/* Returns an index of s->kept, or FLD_NOT_KEPT. */
-int fld_find_version(const struct fld_state *s, const struct mu_pairs *labels);
+/* Returns an element of s->kept, or NULL. */
+struct fld_version *fld_find_version(const struct fld_state *s,
+                                     const struct mu_pairs *labels);
 /* Returns true if a wish is new or has changed. are_all: forget the other wishes. */
 bool fld_note_wishes(struct fld_state *s, const struct fld_wishes *news, bool are_all);
-/* Returns an index of s->kept, FLD_CURRENT or FLD_NOT_KEPT. */
-int fld_choose(const struct fld_state *s);
-/* Whether one of these labels shows that the stage's release is committed. */
-bool fld_commits_stage(const struct fld_state *s, const struct fld_wishes *committed);
-/* The stage is being placed. So the next version of its apps counts as a change, even if
- * it is a rollback to the hash that the agent knows. */
-void fld_overtake_wishes(struct fld_state *s);
+/* Whether the version has what the latest wish about one of its paths asks for. */
+bool fld_is_wanted(const struct fld_wishes *wishes, const struct mu_pairs *labels);
+/* The element of s->kept that the volume should have, or NULL. Of equally good ones, that
+ * is the one with the labels `preferred`. */
+struct fld_version *fld_choose(const struct fld_state *s,
+                               const struct mu_pairs *preferred);
 
 #endif

@@ -9,7 +9,6 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'previews/parents.c',
     'previews/reaper.c',
     'releases/booking.c',
-    'releases/job_files.c',
     'releases/codec_record.c',
     'releases/codec_release_request.c',
     'releases/codec_release_routes.c',

@@ -182,7 +182,7 @@ void mst_on_local_volume_replace(void *arg,
         mst_refuse(m, x, 400, "'part' must be a name that begins with '" VF_PART "'.");
         return;
     }
-    char *directory = mst_volume_find_local(m, x, true, 0);
+    char *directory = mst_volume_find_local(m, x, true, NULL);
     if (directory == NULL) {
         return;
     }

@@ -58,8 +58,8 @@ const char *mst_volume_veto_late_answer(void *arg, struct mu_http_exchange *x)
                  "the request, so the app may lack its changes. Try again";
 }
 
-/* A CLI before 0.7.0 sends a laptop's untracked files into a service's data. Each of its
- * deploys first writes a stage or the manifest. */
+/* A CLI before 0.7.0 sends a laptop's untracked files into a service's data. It writes
+ * the manifest before any file. */
 static bool is_upload_of_old_cli(const struct mu_http_request *req)
 {
     static const char old_cli[] = "muster/0.6.";
@@ -68,7 +68,7 @@ static bool is_upload_of_old_cli(const struct mu_http_request *req)
     if (client == NULL || strncmp(client, old_cli, strlen(old_cli)) != 0) {
         return false;
     }
-    bool is_upload = strstr(req->query, "stage=") != NULL;
+    bool is_upload = false;
     const char *at = req->body, *end = at + req->body_len;
     for (struct vf_entry e; !is_upload && vf_decode(&at, end, &e);) {
         is_upload = e.kind == VF_FILE && strcmp(e.path, PLUG_SENT) == 0;
@@ -92,12 +92,7 @@ const struct mst_volume *mst_volume_find_writable(struct mst *m,
                    "A move, a restore or a backup has stopped the instance. Try again "
                    "when 'muster volume backups' shows that it has finished.");
     } else if (v != NULL && is_upload_of_old_cli(req)) {
-        mst_refuse(
-            m, x, 409,
-            "This CLI is too old to change a bind mount's volume, because it can replace "
-            "a service's data. "
-            "Download the cluster's own: curl --fail -o muster "
-            "\"$MUSTER_URL/muster/client?machine=$(uname -m)\" && chmod +x muster");
+        mst_refuse(m, x, 409, PLUG_OLD_CLI_REFUSAL);
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
         return v;
     }
@@ -138,7 +133,7 @@ struct file_job {
 struct volume_search {
     char *directory, *task_id;
     size_t count;
-    uint64_t stage; /* 0: the orders are for the volume itself */
+    const char *shelved; /* see mst_volume_find_local() */
 };
 
 static void on_directory(void *arg, const void *row)
@@ -149,15 +144,16 @@ static void on_directory(void *arg, const void *row)
     s->count++;
 }
 
-/* Only the extension `folders` creates a stage, so orders for an unknown one fail. */
-static void redirect_to_stage(void *arg, const void *row)
+/* Only the extension `folders` creates such a directory, so orders for an unknown one
+ * fail. */
+static void redirect_to_shelf(void *arg, const void *row)
 {
     struct volume_search *s = arg;
     const struct mu_agent_row *agent = row;
     mu_auto_free char *shelves = plug_shelves_path(agent->work_dir);
     mu_auto_free char *shelf = plug_shelf_path(shelves, s->directory);
     free(s->directory);
-    s->directory = plug_stage_path(shelf, (int64_t)s->stage);
+    s->directory = plug_format("%s/%s", shelf, s->shelved);
     s->count = 1;
 }
 
@@ -268,18 +264,18 @@ static void begin_file_job(struct mst *m,
 char *mst_volume_find_local(struct mst *m,
                             struct mu_http_exchange *x,
                             bool must_be_idle,
-                            uint64_t stage)
+                            const char *shelved)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
-    struct volume_search s = {.stage = stage};
+    struct volume_search s = {.shelved = shelved};
     char *directory = NULL;
     (void)m->core->query(m->core, PLUG_Q_LOCAL_VOLUME, req->params[0], on_directory, &s);
     if (s.count == 1 && must_be_idle) {
         (void)m->core->query(m->core, MU_Q_LOCAL_TASKS, NULL, on_local_task, &s);
     }
-    if (s.count == 1 && s.stage != 0) {
+    if (s.count == 1 && shelved != NULL) {
         s.count = 0; /* if the query fails, the orders must not reach the volume */
-        (void)m->core->query(m->core, MU_Q_LOCAL_AGENT, NULL, redirect_to_stage, &s);
+        (void)m->core->query(m->core, MU_Q_LOCAL_AGENT, NULL, redirect_to_shelf, &s);
     }
     /* The agent does not know the volume's app. */
     if (!m->host->may(m->host, req->principal, MU_ACTION_CHANGE_APPS, NULL)) {
@@ -302,14 +298,20 @@ void mst_on_local_volume_files(void *arg,
                                const struct mu_http_request *req)
 {
     struct mst *m = arg;
-    uint64_t stage = 0;
-    bool must_be_idle = false;
+    uint64_t upload = 0;
+    bool must_be_idle = false, wants_replaced = false;
     (void)req;
     if (!mst_get_flag(m, x, "idle", &must_be_idle) ||
-        !mst_get_number(m, x, "stage", INT64_MAX, &stage)) {
+        !mst_get_flag(m, x, "replaced", &wants_replaced) ||
+        !mst_get_number(m, x, "upload", INT64_MAX, &upload)) {
         return;
     }
-    mu_auto_free char *directory = mst_volume_find_local(m, x, must_be_idle, stage);
+    /* Each upload has its own number, so a stalled client cannot write into a later one.
+     */
+    mu_auto_free char *shelved =
+        upload != 0 ? plug_format(PLUG_SHELF_UPLOAD "%" PRIu64, upload) : NULL;
+    mu_auto_free char *directory = mst_volume_find_local(
+        m, x, must_be_idle, wants_replaced ? PLUG_SHELF_REPLACED : shelved);
     if (directory != NULL) {
         begin_file_job(m, x, directory, NULL);
     }

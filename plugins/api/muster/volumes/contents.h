@@ -28,11 +28,12 @@ const struct mst_volume *mst_volume_find_writable(struct mst *m,
                                                   struct mst_inventory *all);
 /* For mst_pass_with_veto(). */
 const char *mst_volume_veto_late_answer(void *arg, struct mu_http_exchange *x);
-/* On an agent: the directory of the volume or of its stage. The caller frees it. */
+/* On an agent: the directory of the volume, or else the subdirectory `shelved` of its
+ * shelf (interfaces/folders.h). The caller frees it. */
 char *mst_volume_find_local(struct mst *m,
                             struct mu_http_exchange *x,
                             bool must_be_idle,
-                            uint64_t stage);
+                            const char *shelved);
 /* Set m->has_file_job, which the caller clears when its worker is done. */
 bool mst_volume_begin_job(struct mst *m, struct mu_http_exchange *x);
 

@@ -55,10 +55,9 @@ struct dkr_container {
     /* The engine's id of the new container, kept here while engine_calls.c checks whether
      * the container's log has a size limit. */
     char created_id[DKR_ENGINE_ID_SIZE];
-    struct dkr_folder_wait *folder_wait; /* NULL: none */
-    struct dkr_pinning *pinning;         /* NULL: none is under way */
-    struct mu_strings empty_volumes;     /* see filled.h */
-    struct dkr_sync *sync;               /* of those volumes; NULL: none */
+    struct dkr_pinning *pinning;     /* NULL: none is under way */
+    struct mu_strings empty_volumes; /* see filled.h */
+    struct dkr_sync *sync;           /* of those volumes; NULL: none */
     /* A volume's directory -> `refill_image` of its mount. The second list has those that
      * were empty at the last create call. */
     struct mu_pairs refilled, unrecorded;

@@ -23,7 +23,6 @@
 #include "engine_calls.h"
 #include "exec/terminal.h"
 #include "filled.h"
-#include "folders.h"
 #include "hook_runs.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
@@ -205,7 +204,6 @@ static void cancel_call(struct dkr_container *c)
     c->is_waiting_for_log = false;
     dkr_client_cancel(c);
     dkr_filled_cancel(c);
-    dkr_folders_cancel(c);
     dkr_parts_cancel(c);
     dkr_private_cancel(c);
     dkr_owner_cancel(c);
@@ -306,20 +304,14 @@ static void prepare_container(struct dkr_container *c)
     dkr_private_prepare(c, create_container);
 }
 
-/* This follows the folders, because a rollback may replace the files. */
 static void pin_parts(struct dkr_container *c)
 {
     dkr_parts_pin(c, prepare_container);
 }
 
-static void await_folders(struct dkr_container *c)
-{
-    dkr_folders_await(c, pin_parts);
-}
-
 static void check_required(struct dkr_container *c)
 {
-    dkr_required_check(c, await_folders);
+    dkr_required_check(c, pin_parts);
 }
 
 static void on_hooks_done(struct dkr_container *c, const char *failure)

@@ -1,15 +1,14 @@
 #include "preparation.h"
 
-#include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "settings.h"
 
 enum { CLIENT_PATIENCE_MS = 60000 };
 
 struct nat_preparation {
-    struct nat_container *c; /* NULL: cancelled while `folders` has this struct */
+    struct nat_container *c;
     nat_prepared_cb cb;
-    struct mu_timer *timer; /* NULL: `folders` has not answered */
+    struct mu_timer *timer;
 };
 
 static void finish_preparation(struct nat_preparation *p, int code, const char *text)
@@ -41,33 +40,17 @@ static void wait_for_client(struct nat_preparation *p)
         h->timer_start(h, may_come ? CLIENT_PATIENCE_MS : 0, on_preparation_due, p);
 }
 
-static void on_folders_prepared(void *arg, const char *failure)
-{
-    struct nat_preparation *p = arg;
-    if (p->c == NULL) {
-        free(p);
-    } else if (failure != NULL) {
-        mu_auto_free char *text =
-            plug_format("restore the files of a directory: %s", failure);
-        finish_preparation(p, MU_E_UNAVAILABLE, text);
-    } else {
-        wait_for_client(p);
-    }
-}
-
 void nat_preparation_begin(struct nat_container *c, nat_prepared_cb cb)
 {
     struct nat_preparation *p = PLUG_NEW(struct nat_preparation);
     *p = (struct nat_preparation){.c = c, .cb = cb};
     c->preparation = p;
-    if (!plug_folders_prepare(c->n->host, c->task, on_folders_prepared, p)) {
-        wait_for_client(p);
-    }
+    wait_for_client(p);
 }
 
 void nat_preparation_on_client(struct nat_container *c)
 {
-    if (c->preparation != NULL && c->preparation->timer != NULL) {
+    if (c->preparation != NULL) {
         wait_for_client(c->preparation);
     }
 }
@@ -75,10 +58,8 @@ void nat_preparation_on_client(struct nat_container *c)
 void nat_preparation_cancel(struct nat_container *c)
 {
     struct nat_preparation *p = mu_steal(&c->preparation);
-    if (p != NULL && p->timer != NULL) {
+    if (p != NULL) {
         c->n->host->timer_cancel(c->n->host, p->timer);
         free(p);
-    } else if (p != NULL) {
-        p->c = NULL;
     }
 }

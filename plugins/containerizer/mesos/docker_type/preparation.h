@@ -1,6 +1,6 @@
-/* What a container of the type DOCKER waits for between its image and its start: the
- * files of its version (the extension `folders`), and its client (client.h). For the
- * state machine, these waits are a part of the wait for the image. Loop thread. */
+/* A container of the type DOCKER waits for its client (client.h) between its image and
+ * its start. For the state machine, that is a part of the wait for the image. Loop
+ * thread. */
 #ifndef NAT_DOCKER_TYPE_PREPARATION_H
 #define NAT_DOCKER_TYPE_PREPARATION_H
 

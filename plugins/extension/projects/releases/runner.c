@@ -8,7 +8,6 @@
 #include "releases/booking.h"
 #include "releases/codec_record.h"
 #include "releases/codec_responses.h"
-#include "releases/job_files.h"
 #include "releases/observation.h"
 
 enum {
@@ -291,7 +290,6 @@ static void begin_deploying(struct rel_record *r, const struct rel_observation *
     r->is_adopted = o->is_adopted;
     r->progress.plans_no_app_change = false;
     rel_booking_commit(r);
-    rel_job_files_follow(r);
     if (r->progress.has_changed_apps) {
         respond_to_client(r);
     } else {
@@ -304,9 +302,6 @@ static void finish_release(struct rel_record *r)
     const struct mu_host *host = r->p->host;
     struct rel_progress *g = &r->progress;
     rel_booking_finish(r);
-    if (r->state.result == REL_ROLLED_BACK || r->state.result == REL_REFUSED) {
-        rel_job_files_follow(r);
-    }
     host->log(host, r->problem != NULL ? MU_WARN : MU_INFO, "release record done",
               "release=%s result=%s problem=%s", r->label.id.s,
               rel_result_names[r->state.result],

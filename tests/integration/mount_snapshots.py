@@ -11,7 +11,7 @@ from cluster import Cluster, check, wait
 from volume_files import IDLE, directory, put, texts
 
 APPLY = "apply -f compose.yaml --network=private"
-SEAL, SUBMIT, PLACE = rb'"step": ?"seal"', rb"POST /muster/releases", rb'"step": ?"place"'
+STORE, SUBMIT, FOLLOW = rb'"step": ?"store"', rb"POST /muster/releases", rb'"step": ?"follow"'
 
 
 class Shop(Repository):
@@ -86,26 +86,22 @@ def files_change_only_after_the_commit_and_need_no_client():
         shop = Shop(c)
         before, seen = texts(shop.volume), []
         shop.change(version="2", config="2", added="2")
-        code, said = shop.apply_with((SEAL, lambda _: put(shop.volume, {"config": "service"})))
-        check(code == 5 and "'config'" in said and texts(shop.volume) == {**before, "config": "service"}, "a conflict during the upload changes nothing", code, said)
-        put(shop.volume, {"config": "1"})
-        # The killed CLI's turn holds the leader's order back, so the migration's launch places the files.
-        shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: seen.append(texts(shop.volume))), (rb'"step": ?"end"', kill))
+        shop.apply_with((STORE, go_on), (SUBMIT, lambda _: seen.append(texts(shop.volume))), (rb'"step": ?"end"', kill))
         check(seen == [before], "the upload has changed nothing", seen)
         shop.has_started("job1 web1 job2 web2")
-        check(not cluster.paths(c.dir, "*/replaced-files/*/staged-*"), "no stage stays")
+        check(not cluster.paths(c.dir, "*/replaced-files/*/upload-*"), "no upload stays")
 
 
-def a_stage_survives_restarts_and_an_abandoned_one_is_never_placed():
+def a_snapshot_survives_restarts_and_an_abandoned_one_is_never_placed():
     with Cluster(two_processes=True) as c:
         shop, (master, agent) = Shop(c), c.processes
         shop.change(version="2")
-        shop.apply_with((SEAL, go_on), (SUBMIT, kill))
+        shop.apply_with((STORE, go_on), (SUBMIT, kill))
         shop.run("job start shop.job", 0)
         shop.run("app restart shop/web", 0)
         shop.has_started("job1 web1 job1 web1")
         shop.change(version="3")
-        shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: agent.kill()), (PLACE, kill))
+        shop.apply_with((STORE, go_on), (SUBMIT, lambda _: agent.kill()), (FOLLOW, kill))
         master.kill()
         master.start()
         agent.start()
@@ -117,17 +113,18 @@ def a_conflict_after_the_upload_fails_the_release():
         shop = Shop(c)
         before = texts(shop.volume)
         shop.change(version="2", config="2")
-        code, said = shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: put(shop.volume, {"config": "service"})))
+        code, said = shop.apply_with((STORE, go_on), (SUBMIT, lambda _: put(shop.volume, {"config": "service"})))
         check(code == 1 and "'config'" in said and texts(shop.volume) == {**before, "config": "service"}, "no file changes, and no task starts", code, said)
 
 
-def a_new_file_with_its_own_mount_is_uploaded_directly():
+def a_new_file_with_its_own_mount_is_there_before_the_mount():
     with Cluster() as c:
         shop = Shop(c)
         shop.services["web"]["volumes"] = ["./app:/app", "./app/extra:/etc/other"]
         shop.change(version="2", extra="2")
-        shop.run(APPLY, 0, "A mount may depend")
+        shop.run(APPLY, 0)
         shop.has_started("job1 web1 job2 web2")
+        check(shop.run("compose exec web cat /etc/other", 0) == "2", "the mount is that file, and no directory")
 
 
 def a_directory_that_only_a_job_mounts_goes_back():
@@ -144,6 +141,7 @@ def a_directory_that_only_a_job_mounts_goes_back():
             r.run(APPLY, code)
 
         def stored():
+            r.run("job start shop.job", 0)
             return (directory(c, "dir-") / "version").read_text()
 
         apply("first", IDLE, 0)
@@ -152,9 +150,9 @@ def a_directory_that_only_a_job_mounts_goes_back():
         apply("second", IDLE, 0)
         check(stored() == "second", "a good release keeps its file", stored())
         r.run("app rollback shop", 0)
-        wait(lambda: stored() == "first", "a manual rollback restores the file", every=0.1)
+        check(stored() == "first", "a manual rollback restores the file")
         r.run("compose run --rm -T job", 0, "second")
-        check(stored() == "second", "the files of a run stay", stored())
+        check(stored() == "first", "a run does not change what the job gets")
 
 
 def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
@@ -169,5 +167,5 @@ def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
 
 if __name__ == "__main__":
     cluster.main(files_change_only_after_the_commit_and_need_no_client, a_deploy_lists_only_the_apps_and_volumes_of_its_project,
-                 *cluster.if_long(a_stage_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
-                                  a_new_file_with_its_own_mount_is_uploaded_directly, a_directory_that_only_a_job_mounts_goes_back))
+                 *cluster.if_long(a_snapshot_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
+                                  a_new_file_with_its_own_mount_is_there_before_the_mount, a_directory_that_only_a_job_mounts_goes_back))
