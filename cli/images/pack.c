@@ -23,6 +23,7 @@ enum {
     /* Each secret takes one of the 256 files of a definition. */
     PACK_KEYS_MAX = 224,
     PACK_IGNORED_MAX = 8,
+    PACK_PATHS_MAX = 200000, /* see PLUG_PACKED_PATHS_MAX */
 };
 
 struct packing {
@@ -261,7 +262,12 @@ json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *orde
     (void)stat(p.scan.end.folder, &p.top); /* a missing directory has no entries */
     p.suspects = cli_suspected_keys(&p.scan, p.top.st_mode,
                                     (size_t)cli_integer(order, "suspectsMax"));
-    if (digest_start(&err) < 0) {
+    if (p.scan.entries.count > PACK_PATHS_MAX) {
+        p.scan.error = mu_arena_printf(
+            &p.scan.end.arena,
+            "'%s' has more than 200,000 paths to send. Put them into the image.",
+            p.scan.end.folder);
+    } else if (digest_start(&err) < 0) {
         p.scan.error =
             mu_arena_printf(&p.scan.end.arena, "Cannot hash the files: %s.", err.text);
     } else {

@@ -2,23 +2,30 @@
 #include "cli/volumes/scan.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/hash.h"
+#include "base/utf8.h"
 #include "cli/checkout.h"
-#include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "kit/program_call.h"
-#include "os/beyond_posix.h"
+#include "cli/volumes/scanning/encoding.h"
+#include "cli/volumes/scanning/git_paths.h"
+#include "cli/volumes/scanning/hashing.h"
+#include "cli/volumes/scanning/listing.h"
+#include "cli/volumes/scanning/threads.h"
+#include "kit/files.h"
 
-/* The record of a volume must hold all paths, and a definition all listed ones. */
-enum { SCANNED_MAX = 200000, LISTED_MAX = 512 };
+/* Of files, and of directories. The record of a volume must hold all paths. */
+enum { SCANNED_MAX = 200000 };
+/* The number of directories that are listed at once. */
+enum { WALK_BATCH = 512 };
+
+/* ---- the rules of the mount ---- */
 
 static bool is_path_in(const char *path, const char *folder)
 {
@@ -37,8 +44,6 @@ bool cli_scan_skips(const json_t *folder, const char *path)
     return skips;
 }
 
-/* ---- git ---- */
-
 static bool
 is_local_data(const struct cli_scan *scan, const json_t *folder, const char *path)
 {
@@ -50,75 +55,6 @@ is_local_data(const struct cli_scan *scan, const json_t *folder, const char *pat
         is_in_data |= data[0] == '\0' || is_path_in(path, data);
     }
     return is_in_data && json_object_get(scan->tracked, path) == NULL;
-}
-
-static bool is_in_repository(const char *folder)
-{
-    mu_auto_free char *path = realpath(folder, NULL);
-    for (char *end = path != NULL ? path + strlen(path) : NULL; end != NULL;
-         end = strrchr(path, '/')) {
-        *end = '\0';
-        mu_auto_free char *git = mu_xasprintf("%s/.git", path);
-        if (access(git, F_OK) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns git's exit status, or -1. An input_fd of 0 gives it no input. */
-static int
-run_git(const char *folder, const char *const *argv, int input_fd, struct mu_buf *out)
-{
-    struct program_call call = {.argv = argv,
-                                .dir = folder,
-                                .input_fd = input_fd,
-                                .errors_fd = STDERR_FILENO,
-                                .output = out};
-    int status = program_call(&call);
-    return status >= 0 && WIFEXITED(status) && mu_buf_ok(out) ? WEXITSTATUS(status) : -1;
-}
-
-/* Add the paths below `below` that count for git. The value is true for a path that git
- * has named, and false for a directory above one. */
-static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
-{
-    static const char *const argv[] = {
-        "git",      "ls-files",           "-z", "-t", "--cached",
-        "--others", "--exclude-standard", NULL};
-    MU_AUTO_BUF(names, VF_ANSWER_MAX);
-    const char *folder = cli_end_join(&scan->end, scan->end.folder, below);
-    if (run_git(folder, argv, 0, &names) != 0) {
-        /* Ignored files are often secret, so it is not safe to go on. */
-        scan->error = mu_arena_printf(
-            &scan->end.arena, "'git ls-files' cannot tell which files of '%s' count.",
-            folder);
-    }
-    const char *all = mu_buf_str(&names);
-    for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
-        /* This is all that git lists in an uninitialized submodule. */
-        if (strcmp(name + 1, " ./") == 0) {
-            (void)json_object_set_new_nocheck(scan->omitted, below, json_true());
-            continue;
-        }
-        /* A status letter and a space precede each name. */
-        json_t *tracked = name[0] != '?' ? scan->tracked : NULL;
-        json_t *omitted = name[0] == 'S' ? scan->omitted : NULL;
-        mu_auto_free char *path =
-            mu_xstrdup(cli_end_join(&scan->end, below, name + strnlen(name, 2)));
-        if (path[0] != '\0' && path[strlen(path) - 1] == '/') {
-            path[strlen(path) - 1] = '\0';
-        }
-        (void)json_object_set_new_nocheck(counted, path, json_true());
-        (void)json_object_set_new_nocheck(omitted, path, json_true());
-        (void)json_object_set_new_nocheck(tracked, path, json_true());
-        for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
-            *slash = '\0';
-            (void)json_object_set_new_nocheck(counted, path, json_false());
-            (void)json_object_set_new_nocheck(omitted, path, json_false());
-            (void)json_object_set_new_nocheck(tracked, path, json_true());
-        }
-    }
 }
 
 bool cli_scan_omits(const struct cli_scan *scan, const char *path)
@@ -133,65 +69,9 @@ bool cli_scan_omits(const struct cli_scan *scan, const char *path)
     return omits;
 }
 
-/* git refuses to judge a path behind a symbolic link, so the link stands for it. */
-static char *name_for_git(const struct cli_scan *scan, const struct vf_entry *e)
-{
-    for (const char *slash = e->path; (slash = strchr(slash, '/')) != NULL; slash++) {
-        mu_auto_free char *above = mu_xstrndup(e->path, (size_t)(slash - e->path));
-        const struct vf_entry *found = cli_entries_find(&scan->entries, above);
-        if (found != NULL && found->kind == VF_LINK) {
-            return mu_xasprintf("./%s", above);
-        }
-    }
-    /* Without "./", git would read a leading colon as pathspec syntax. */
-    return mu_xasprintf("./%s%s", e->path, e->kind == VF_DIRECTORY ? "/" : "");
-}
-
-/* Returns false if git cannot tell. */
-static bool list_ignored(const struct cli_scan *scan,
-                         const struct cli_entries *paths,
-                         struct mu_buf *out)
-{
-    static const char *const argv[] = {"git", "check-ignore", "--no-index",
-                                       "-z",  "--stdin",      NULL};
-    MU_AUTO_BUF(names, VF_ANSWER_MAX);
-    for (size_t i = 0; i < paths->count; i++) {
-        mu_auto_free char *name = name_for_git(scan, &paths->v[i]);
-        (void)mu_buf_append(&names, name, strlen(name) + 1);
-    }
-    int status = -1, input = os_scratch_file("paths");
-    if (input < 0) {
-        return false;
-    }
-    if (mu_buf_ok(&names) &&
-        pwrite(input, mu_buf_str(&names), names.len, 0) == (ssize_t)names.len) {
-        status = run_git(scan->end.folder, argv, input, out);
-    }
-    (void)close(input);                /* it was only in memory */
-    return status == 0 || status == 1; /* 1: git ignores none of them */
-}
-
 void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths)
 {
-    MU_AUTO_BUF(names, VF_ANSWER_MAX);
-    if (paths->count == 0 || scan->tracked == NULL ||
-        !list_ignored(scan, paths, &names)) {
-        paths->count = 0;
-        return;
-    }
-    json_auto_t *ignored = json_object();
-    const char *all = mu_buf_str(&names);
-    for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
-        (void)json_object_set_new_nocheck(ignored, name, json_true());
-    }
-    size_t count = 0;
-    for (size_t i = 0; i < paths->count; i++) {
-        mu_auto_free char *name = name_for_git(scan, &paths->v[i]);
-        if (json_object_get(ignored, name) == NULL) {
-            paths->v[count++] = paths->v[i];
-        }
-    }
-    paths->count = count;
+    cli_git_drop_ignored(scan, paths);
 }
 
 /* The innermost rule above the path decides. A directory also counts as the way to a path
@@ -233,20 +113,37 @@ bool cli_scan_only_fills(const struct cli_scan *scan,
 
 /* ---- the walk ---- */
 
-static void check_size(struct cli_scan *scan, const json_t *folder)
+struct checkout_walk {
+    struct cli_scan *scan;
+    const json_t *folder;
+    int64_t max_bytes;
+    bool has_skips;                  /* whether a rule of `folder` leaves paths out */
+    int top;                         /* the open folder */
+    struct cli_git_paths *git;       /* NULL: all files count */
+    MU_VEC(struct cli_stamp) stamps; /* of the entries */
+    MU_VEC(const char *) directories;
+    dev_t device;              /* of the folder */
+    struct cli_listing *batch; /* of the directories from `batch_start` on */
+    size_t batch_start;
+};
+
+static void check_size(const struct checkout_walk *w, const struct vf_entry *next)
 {
-    int64_t most = cli_integer(folder, "maxBytes");
-    if (most > 0 && scan->bytes > most) {
+    struct cli_scan *scan = w->scan;
+    bool is_directory = next->kind == VF_DIRECTORY;
+    size_t count =
+        is_directory ? scan->entries.count - scan->file_count : scan->file_count;
+    if (w->max_bytes > 0 && scan->bytes > w->max_bytes) {
         scan->is_too_large = true;
         scan->error = mu_arena_printf(
             &scan->end.arena, "'%s' has more than %" PRId64 " MiB to send.",
-            cli_end_join(&scan->end, scan->end.folder, cli_text(folder, "only")),
-            most >> 20);
-    } else if (scan->entries.count + scan->end.order_count >= SCANNED_MAX) {
+            cli_end_join(&scan->end, scan->end.folder, cli_text(w->folder, "only")),
+            w->max_bytes >> 20);
+    } else if (count >= SCANNED_MAX) {
         scan->error = mu_arena_printf(
             &scan->end.arena,
-            "'%s' has more than 200,000 paths to send. Put them into the image.",
-            scan->end.folder);
+            "'%s' has more than 200,000 %s to send. Put them into the image.",
+            scan->end.folder, is_directory ? "directories" : "files");
     }
 }
 
@@ -262,7 +159,7 @@ stop_at_other(const char *path, const struct stat *st, int type, struct FTW *at)
 static bool has_only_directories(const char *path)
 {
     enum { OPEN_DIRECTORIES_MAX = 16 };
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs */
     return nftw(path, stop_at_other, OPEN_DIRECTORIES_MAX, FTW_PHYS) == 0;
 }
 
@@ -270,7 +167,7 @@ static bool has_only_directories(const char *path)
 static bool
 takes_unnamed(struct cli_scan *scan, const json_t *folder, const struct vf_entry *e)
 {
-    const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
+    mu_auto_free char *path = mu_xasprintf("%s/%s", scan->end.folder, e->path);
     /* git names no empty directories. An empty file that is mounted has nothing to hide.
      */
     bool is_empty = e->kind == VF_DIRECTORY
@@ -288,71 +185,149 @@ takes_unnamed(struct cli_scan *scan, const json_t *folder, const struct vf_entry
 
 static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
 {
-    const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
     const char *fault = e->kind == VF_OTHER ? "is a socket, pipe or device" : NULL;
-    json_auto_t *text = json_string(e->path);
-    fault = text == NULL ? "has a name that is not UTF-8" : fault;
+    bool is_printable = mu_utf8_is_valid(e->path, strlen(e->path));
+    fault = !is_printable ? "has a name that is not UTF-8" : fault;
     /* Tools make such links, as in .venv/bin, and mean a path of the image. */
     if (e->kind == VF_LINK && json_object_get(scan->ignored, e->path) == NULL) {
-        mu_auto_free char *real = realpath(path, NULL);
+        mu_auto_free char *real =
+            realpath(cli_end_join(&scan->end, scan->end.folder, e->path), NULL);
         mu_auto_free char *top = realpath(scan->end.folder, NULL);
         if (real != NULL && top != NULL && !is_path_in(real, top)) {
             fault = "is a symlink that points outside the mounted directory";
         }
     }
     if (fault != NULL) {
-        scan->error = mu_arena_printf(&scan->end.arena, "'%s' %s, so it cannot be sent.",
-                                      text != NULL ? path : scan->end.folder, fault);
+        scan->error = mu_arena_printf(
+            &scan->end.arena, "'%s' %s, so it cannot be sent.",
+            cli_end_join(&scan->end, scan->end.folder, is_printable ? e->path : ""),
+            fault);
     }
 }
 
-/* `counted` is NULL if all files count. */
-static void scan_directory(struct cli_scan *scan,
-                           const json_t *folder,
-                           const char *at,
-                           json_t *counted)
+static bool is_left_out(const struct checkout_walk *w, const char *path)
 {
-    struct cli_entries all = {0};
-    (void)cli_end_list(&scan->end, at, &all);
-    for (size_t i = 0; i < all.count && scan->error == NULL; i++) {
-        const struct vf_entry *e = &all.v[i];
-        const char *name = e->path + strlen(at) + (at[0] != '\0');
-        const json_t *count = json_object_get(counted, e->path);
-        if (strcmp(name, ".git") == 0 || cli_scan_skips(folder, e->path) ||
-            is_local_data(scan, folder, e->path)) {
-            continue;
-        }
-        if (counted != NULL && count == NULL && !takes_unnamed(scan, folder, e)) {
-            continue;
-        }
-        scan->bytes += e->kind != VF_DIRECTORY ? e->size : 0;
-        check_entry(scan, e);
-        check_size(scan, folder);
-        if (scan->error != NULL) {
-            break;
-        }
-        if (e->kind == VF_DIRECTORY && json_is_true(count)) {
-            ask_git(scan, e->path, counted); /* a submodule */
-        }
-        scan->file_count += e->kind != VF_DIRECTORY;
-        if (scan->skips_hashes) {
-            MU_VEC_PUSH(&scan->entries, *e);
-        } else {
-            cli_end_queue(&scan->end,
-                          &(struct vf_entry){.kind = VF_STAT, .path = e->path});
+    return w->has_skips &&
+           (cli_scan_skips(w->folder, path) || is_local_data(w->scan, w->folder, path));
+}
+
+static void take_listed(struct checkout_walk *w, const struct cli_listed *item)
+{
+    struct cli_scan *scan = w->scan;
+    struct vf_entry e = item->entry;
+    if (is_left_out(w, e.path)) {
+        return;
+    }
+    bool needs_verdict = w->git != NULL && (!e.is_tracked || e.kind == VF_DIRECTORY);
+    enum cli_git_verdict verdict =
+        needs_verdict ? cli_git_paths_judge(w->git, e.path) : CLI_GIT_ABOVE;
+    if (verdict == CLI_GIT_UNNAMED && !takes_unnamed(scan, w->folder, &e)) {
+        return;
+    }
+    scan->bytes += e.kind != VF_DIRECTORY ? e.size : 0;
+    check_entry(scan, &e);
+    check_size(w, &e);
+    if (scan->error != NULL) {
+        return;
+    }
+    e.path = mu_arena_strdup(&scan->end.arena, e.path);
+    MU_VEC_PUSH(&scan->entries, e);
+    MU_VEC_PUSH(&w->stamps, item->stamp);
+    if (e.kind != VF_DIRECTORY) {
+        scan->file_count++;
+        return;
+    }
+    MU_VEC_PUSH(&w->directories, e.path);
+    if (verdict == CLI_GIT_NAMED) {
+        cli_git_paths_enter(w->git, e.path);
+    }
+}
+
+static void take_listing(struct checkout_walk *w, const struct cli_listing *l)
+{
+    struct cli_scan *scan = w->scan;
+    if (l->rc < 0) {
+        scan->error = mu_arena_printf(
+            &scan->end.arena, "In '%s', '%s': %s.", scan->end.folder, l->path,
+            l->rc == -EXDEV ? "it lies in another file system" : mu_strerror(l->rc));
+    }
+    for (size_t i = 0; i < l->items.count && scan->error == NULL; i++) {
+        take_listed(w, &l->items.v[i]);
+    }
+}
+
+static void on_directory_job(void *arg, size_t index)
+{
+    const struct checkout_walk *w = arg;
+    struct cli_listing *l = &w->batch[index];
+    cli_listing_read(w->top, w->device, w->directories.v[w->batch_start + index], l);
+    for (size_t i = 0; i < l->items.count; i++) {
+        struct vf_entry *e = &l->items.v[i].entry;
+        e->is_tracked = json_object_get(w->scan->tracked, e->path) != NULL;
+    }
+}
+
+static void search_untracked(struct checkout_walk *w, size_t count)
+{
+    MU_VEC(const char *) paths = {0};
+    for (const struct cli_listing *l = w->batch; l < w->batch + count; l++) {
+        for (size_t i = 0; i < l->items.count; i++) {
+            const struct vf_entry *e = &l->items.v[i].entry;
+            if (!e->is_tracked && !is_left_out(w, e->path)) {
+                MU_VEC_PUSH(&paths, e->path);
+            }
         }
     }
-    (void)cli_end_collect(&scan->end, &scan->entries);
-    MU_VEC_RELEASE(&all);
+    cli_git_paths_search(w->git, paths.v, paths.count);
+    MU_VEC_RELEASE(&paths);
+}
+
+/* Breadth-first. Only the listing runs on several threads, so the order is always the
+ * same. A label of services depends on the order of `ignored`. */
+static void walk_directories(struct checkout_walk *w)
+{
+    struct stat st = {0};
+    (void)fstat(w->top, &st); /* after a failure, the first listing fails too */
+    w->device = st.st_dev;
+    w->batch = mu_xcalloc(WALK_BATCH, sizeof(*w->batch));
+    MU_VEC_PUSH(&w->directories, "");
+    while (w->batch_start < w->directories.count && w->scan->error == NULL) {
+        size_t count = w->directories.count - w->batch_start;
+        count = count < WALK_BATCH ? count : WALK_BATCH;
+        cli_threads_run(count, on_directory_job, w);
+        if (w->git != NULL) {
+            search_untracked(w, count);
+        }
+        for (size_t i = 0; i < count; i++) {
+            if (w->scan->error == NULL) {
+                take_listing(w, &w->batch[i]);
+            }
+            cli_listing_release(&w->batch[i]);
+        }
+        w->batch_start += count;
+    }
+    free(mu_steal(&w->batch));
+}
+
+static void hash_walked(const struct checkout_walk *w)
+{
+    /* One command may scan a folder with and without its ignored files. */
+    const char *folder = w->scan->end.folder;
+    mu_auto_free char *name =
+        mu_xasprintf("%d %s/%s", json_is_true(json_object_get(w->folder, "sendsIgnored")),
+                     folder, cli_text(w->folder, "only"));
+    mu_auto_free char *cache =
+        cli_hash_cache_path(name, folder, cli_text(w->folder, "project"));
+    cli_hashing_run(w->scan, w->stamps.v, w->top, cache);
 }
 
 /* A directory of which git ignores every file is sent too. */
 static void mark_extras(struct cli_scan *scan)
 {
     bool has_counted = false;
-    for (size_t i = 0; i < scan->entries.count; i++) {
+    for (size_t i = 0; !has_counted && i < scan->entries.count; i++) {
         const struct vf_entry *e = &scan->entries.v[i];
-        has_counted |=
+        has_counted =
             e->kind != VF_DIRECTORY && json_object_get(scan->ignored, e->path) == NULL;
     }
     for (size_t i = 0; has_counted && i < scan->entries.count; i++) {
@@ -361,42 +336,64 @@ static void mark_extras(struct cli_scan *scan)
     }
 }
 
-static void scan_checkout(const json_t *folder, struct cli_scan *out)
+/* Returns false if git has failed. */
+static bool try_scan(const json_t *folder, bool asks_git, struct cli_scan *out)
 {
     *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")},
                              .ignored = json_object(),
                              .omitted = json_object(),
                              .withheld = json_array()};
     out->skips_hashes = json_is_true(json_object_get(folder, "skipsHashes"));
-    if (access(out->end.folder, F_OK) < 0 && errno == ENOENT) {
-        return;
-    }
-    json_auto_t *counted = NULL;
-    if (is_in_repository(out->end.folder)) {
-        counted = json_object();
-        out->tracked = json_object();
-        ask_git(out, "", counted);
-    }
-    /* If everything is the release's, the scan can do without git. */
-    if (out->error != NULL && json_is_true(json_object_get(folder, "sendsIgnored")) &&
-        json_object_size(json_object_get(folder, "sendsBelow")) == 0 &&
-        json_object_size(json_object_get(folder, "writable")) == 0) {
-        out->error = NULL;
-        json_decref(mu_steal(&counted));
-        json_decref(mu_steal(&out->tracked));
-    }
-    scan_directory(out, folder, "", counted);
-    for (size_t i = 0; i < out->entries.count && out->error == NULL; i++) {
-        if (out->entries.v[i].kind == VF_DIRECTORY) {
-            scan_directory(out, folder, out->entries.v[i].path, counted);
+    struct checkout_walk w = {
+        .scan = out,
+        .folder = folder,
+        .max_bytes = cli_integer(folder, "maxBytes"),
+        .has_skips = !cli_is(folder, "only", "") ||
+                     json_object_get(folder, "skip") != NULL ||
+                     json_object_get(folder, "onlyTracked") != NULL,
+        .top = open(out->end.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (w.top < 0) {
+        if (errno != ENOENT) {
+            out->error = mu_arena_printf(&out->end.arena, "In '%s', %s.", out->end.folder,
+                                         mu_strerror(-errno));
         }
+        return true;
     }
-    if (out->end.status != CLI_DONE) {
-        out->error = mu_arena_printf(&out->end.arena, "In '%s', %s.", out->end.folder,
-                                     out->end.err.text);
+    struct cli_git_paths git = {0};
+    if (asks_git) {
+        cli_git_paths_init(&git, out);
+        w.git = &git;
     }
+    walk_directories(&w);
+    if (out->error == NULL) {
+        hash_walked(&w);
+    }
+    plug_close(w.top);
+    MU_VEC_RELEASE(&w.stamps);
+    MU_VEC_RELEASE(&w.directories);
+    cli_git_paths_release(&git);
     cli_entries_sort(&out->entries);
     mark_extras(out);
+    /* A repository in this one makes the directories above it tracked. */
+    for (size_t i = 0; i < out->entries.count; i++) {
+        struct vf_entry *e = &out->entries.v[i];
+        if (e->kind == VF_DIRECTORY && !e->is_tracked) {
+            e->is_tracked = json_object_get(out->tracked, e->path) != NULL;
+        }
+    }
+    return !git.has_failed;
+}
+
+static void scan_checkout(const json_t *folder, struct cli_scan *out)
+{
+    /* If everything is the release's, the scan can do without git. */
+    if (!try_scan(folder, cli_git_has_repository(cli_text(folder, "folder")), out) &&
+        json_is_true(json_object_get(folder, "sendsIgnored")) &&
+        json_object_size(json_object_get(folder, "sendsBelow")) == 0 &&
+        json_object_size(json_object_get(folder, "writable")) == 0) {
+        cli_scan_release(out);
+        (void)try_scan(folder, false, out);
+    }
 }
 
 int64_t cli_mode_to_deploy(int64_t mode, bool is_tracked, bool is_read_only)
@@ -405,19 +402,14 @@ int64_t cli_mode_to_deploy(int64_t mode, bool is_tracked, bool is_read_only)
     return is_from_umask ? mode & ~(int64_t)S_IWOTH : mode;
 }
 
-static int64_t mode_with_type(const struct vf_entry *e)
-{
-    if (e->kind == VF_DIRECTORY) {
-        return S_IFDIR | e->mode;
-    }
-    return (e->kind == VF_LINK ? S_IFLNK : S_IFREG) | e->mode;
-}
-
 void cli_scan_settle_mode(const struct cli_scan *scan,
                           const json_t *folder,
                           struct vf_entry *e)
 {
-    e->mode &= cli_mode_to_deploy(mode_with_type(e),
+    if ((e->mode & S_IWOTH) == 0) {
+        return; /* saves the lookups */
+    }
+    e->mode &= cli_mode_to_deploy(cli_mode_with_type(e),
                                   json_object_get(scan->tracked, e->path) != NULL,
                                   json_is_true(json_object_get(folder, "readOnly")));
 }
@@ -433,9 +425,9 @@ struct cli_scans {
 /* The fields of `folder` that a scan depends on. */
 static json_t *copy_scan_rules(const json_t *folder)
 {
-    static const char *const keys[] = {"folder",       "only",        "skip",
-                                       "sendsIgnored", "sendsBelow",  "maxBytes",
-                                       "skipsHashes",  "onlyTracked", "writable"};
+    static const char *const keys[] = {
+        "folder",   "only",        "skip",        "sendsIgnored", "sendsBelow",
+        "maxBytes", "skipsHashes", "onlyTracked", "writable",     "project"};
     json_t *rules = json_object();
     for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
         (void)json_object_set_new(rules, keys[i],
@@ -471,8 +463,10 @@ static void copy_scan(const struct cli_scan *scan, struct cli_scan *out)
     *out = *scan;
     out->end = (struct cli_end){.folder = scan->end.folder};
     out->entries = (struct cli_entries){0};
-    for (size_t i = 0; i < scan->entries.count; i++) {
-        MU_VEC_PUSH(&out->entries, scan->entries.v[i]);
+    if (scan->entries.count > 0) {
+        out->entries.v =
+            mu_xmemdup(scan->entries.v, scan->entries.count * sizeof(*scan->entries.v));
+        out->entries.count = out->entries.cap = scan->entries.count;
     }
     json_incref(out->ignored);
     json_incref(out->tracked);
@@ -508,79 +502,12 @@ void cli_scan_release(struct cli_scan *scan)
     cli_end_release(&scan->end);
 }
 
-/* ---- the answer for the translation ---- */
-
-static json_t *encode_rights(int64_t mode, int64_t uid, int64_t gid)
-{
-    return json_pack("{sIso}", "mode", (json_int_t)mode, "owner",
-                     json_sprintf("%" PRId64 ":%" PRId64, uid, gid));
-}
-
-static json_t *encode_found(const struct cli_scan *scan, const struct vf_entry *e)
-{
-    json_t *found = encode_rights(mode_with_type(e), e->uid, e->gid);
-    (void)json_object_set_new(
-        found, "isTracked",
-        json_boolean(json_object_get(scan->tracked, e->path) != NULL));
-    (void)json_object_set_new(found, "path", json_string(e->path));
-    (void)json_object_set_new(found, "link", json_string(e->target));
-    (void)json_object_set_new(found, "isExtra", json_boolean(e->is_extra));
-    return found;
-}
-
-/* The hash has only what is the same in every checkout. */
-static uint64_t hash_entry(uint64_t hash, const struct vf_entry *e)
-{
-    hash = mu_siphash(hash, (uint64_t)e->mode & S_IXUSR, e->path, strlen(e->path));
-    return mu_siphash(hash, 0, e->hash, strlen(e->hash));
-}
-
-static void encode_scan_hashes(const struct cli_scan *scan, json_t *result)
-{
-    uint64_t hash = 0, plain_hash = 0;
-    for (size_t i = 0; i < scan->entries.count; i++) {
-        const struct vf_entry *e = &scan->entries.v[i];
-        if (e->kind != VF_DIRECTORY) {
-            hash = hash_entry(hash, e);
-            plain_hash = e->is_extra ? plain_hash : hash_entry(plain_hash, e);
-        }
-    }
-    (void)json_object_set_new(result, "hash", json_sprintf("%016" PRIx64, hash));
-    (void)json_object_set_new(result, "plainHash",
-                              json_sprintf("%016" PRIx64, plain_hash));
-}
-
-static json_t *encode_scan(const struct cli_scan *scan)
-{
-    json_t *files = json_array();
-    json_t *entries = scan->entries.count <= LISTED_MAX ? json_array() : NULL;
-    for (size_t i = 0; i < scan->entries.count; i++) {
-        const struct vf_entry *e = &scan->entries.v[i];
-        if (e->kind != VF_DIRECTORY) {
-            (void)json_array_append_new(files, json_string(e->path));
-        }
-        if (entries != NULL) {
-            (void)json_array_append_new(entries, encode_found(scan, e));
-        }
-    }
-    json_t *result =
-        json_pack("{soso*sIsOsbso*}", "files", files, "entries", entries, "bytes",
-                  (json_int_t)scan->bytes, "withheld", scan->withheld, "isTooLarge",
-                  scan->is_too_large, "error", json_string_nocheck(scan->error));
-    (void)json_object_set_new(result, "hasTracked",
-                              json_boolean(json_object_size(scan->tracked) > 0));
-    if (!scan->skips_hashes) {
-        encode_scan_hashes(scan, result);
-    }
-    return result;
-}
-
 json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder)
 {
     /* Docker makes a missing folder like this. */
     struct stat st = {.st_mode = S_IFDIR | 0755};
     bool exists = stat(cli_text(folder, "folder"), &st) == 0;
-    json_auto_t *top = encode_rights(st.st_mode, st.st_uid, st.st_gid);
+    json_auto_t *top = cli_encode_rights(st.st_mode, st.st_uid, st.st_gid);
     if (json_is_true(json_object_get(folder, "onlyTop"))) {
         /* git is asked only if its response matters. */
         if (cli_mode_to_deploy(st.st_mode, true, false) != st.st_mode) {
@@ -591,7 +518,7 @@ json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder)
         return exists ? json_pack("{sOsI}", "top", top, "bytes", (json_int_t)st.st_size)
                       : NULL;
     }
-    json_t *result = encode_scan(add_scan(io_scans, folder));
+    json_t *result = cli_encode_scan(add_scan(io_scans, folder));
     (void)json_object_set(result, "top", top);
     return result;
 }

@@ -7,12 +7,16 @@
 
 struct cli_scan {
     struct cli_end end;
-    struct cli_entries entries; /* sorted, and without the folder itself */
-    size_t file_count;          /* without directories */
+    /* Sorted, and without the folder itself. `is_tracked` tells whether `tracked` has the
+     * path. `is_open` is not reliable. */
+    struct cli_entries entries;
+    size_t file_count; /* without directories */
     int64_t bytes;
     json_t *ignored;  /* its keys are the paths among `entries` that git omits */
     json_t *withheld; /* a list of the ignored paths that do not count */
-    json_t *tracked;  /* its keys are the paths that git tracks; NULL without git */
+    /* Path -> true if git tracks it, or false for a directory above one. NULL without
+     * git. */
+    json_t *tracked;
     /* Path -> true if git has not checked it out, or false for a directory above one. */
     json_t *omitted;
     bool is_too_large;
@@ -30,8 +34,7 @@ void cli_scan_settle_mode(const struct cli_scan *scan,
                           struct vf_entry *e);
 
 /* The scans of one translation, as a list. NULL is the empty list. The later steps of the
- * command reuse them. They are never stored, so each command reads the content of every
- * file and need not trust timestamps. */
+ * command reuse them. Only the hashes outlive it, in scanning/hash_cache.h. */
 struct cli_scans;
 void cli_scans_destroy(struct cli_scans *scans);
 

@@ -22,10 +22,10 @@ POSIX = set("""
     in6addr_loopback inet_ntop inet_pton isatty kill ldexp link listen llround log2 lround lseek lstat malloc memchr memcmp memcpy memmem memmove memset mkdir
     mkdirat mkdtemp mkostemp mktime mmap munmap nftw ntohl ntohs open openat opendir pipe pipe2 poll posix_spawn posix_spawn_file_actions_adddup2
     posix_spawn_file_actions_addopen posix_spawn_file_actions_destroy posix_spawn_file_actions_init posix_spawnattr_destroy posix_spawnattr_init
-    posix_spawnattr_setflags posix_spawnattr_setsigmask posix_spawnp pow pread pthread_sigmask pwrite qsort raise read readdir readlink readlinkat realloc realpath
-    recv rename renameat rmdir round scandir send setenv setlocale setpgid setsockopt shutdown sigaction sigaddset sigemptyset snprintf socket socketpair sscanf
+    posix_spawnattr_setflags posix_spawnattr_setsigmask posix_spawnp pow pread pthread_create pthread_join pthread_sigmask pwrite qsort raise read readdir readlink
+    readlinkat realloc realpath recv rename renameat rmdir round scandir send setenv setlocale setpgid setsockopt shutdown sigaction sigaddset sigemptyset snprintf socket socketpair sscanf
     stat stderr stdin stdout strcasecmp strchr strcmp strcspn strdup strlen strncasecmp strncmp strndup strnlen strpbrk strptime strrchr strspn strstr strtod
-    strtoll strtoull symlink symlinkat tcgetattr tcsetattr tolower toupper umask uname unlink unlinkat unsetenv vasprintf vsnprintf waitid waitpid wcwidth write
+    strtoll strtoull symlink symlinkat sysconf tcgetattr tcsetattr tolower toupper umask uname unlink unlinkat unsetenv vasprintf vsnprintf waitid waitpid wcwidth write
 """.split())
 # Compilers and glibc's headers bring in these and all names with two underscores. The others are of jansson, llhttp and libyaml.
 NOT_OURS = re.compile(r"_GLOBAL_OFFSET_TABLE_$|bcmp$|strcpy$|stpcpy$|__|json_|llhttp_|yaml_")

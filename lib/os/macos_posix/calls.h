@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <sys/random.h> /* getentropy() */
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 extern char **environ;
@@ -62,5 +63,10 @@ static inline int os_socketpair(int family, int type, int protocol, int fds[2])
 #define socketpair(...) os_socketpair(__VA_ARGS__)
 #define accept4(fd, address, size, flags) os_with_flags(accept(fd, address, size), flags)
 #define fdatasync(fd) fsync(fd)
+
+#ifndef st_mtim
+#define st_mtim st_mtimespec
+#define st_ctim st_ctimespec
+#endif
 
 #endif
