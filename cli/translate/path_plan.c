@@ -73,23 +73,28 @@ bool cmp_path_names_files(const char *hash)
     return hash[strspn(hash, "0")] != '\0' && strcmp(hash, PLUG_NO_FILES_YET) != 0;
 }
 
-bool cmp_path_is_placeholder(const char *file)
+static bool is_placeholder(const char *file)
 {
     const char *slash = strrchr(file, '/'), *name = slash != NULL ? slash + 1 : file;
     return strcmp(name, ".gitkeep") == 0 || strcmp(name, ".gitignore") == 0 ||
            strcmp(name, ".keep") == 0;
 }
 
-bool cmp_path_has_only_placeholders(const struct local_path *path)
+const char *cmp_path_first_content(const json_t *scan)
 {
     size_t i;
     const json_t *file;
-    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-        if (!cmp_path_is_placeholder(json_string_value(file))) {
-            return false;
+    json_array_foreach (json_object_get(scan, "files"), i, file) {
+        if (!is_placeholder(json_string_value(file))) {
+            return json_string_value(file);
         }
     }
-    return true;
+    return NULL;
+}
+
+bool cmp_path_has_only_placeholders(const struct local_path *path)
+{
+    return cmp_path_first_content(path->scan) == NULL;
 }
 
 bool cmp_path_starts_as_root(const struct cmp_app *a)

@@ -26,7 +26,8 @@ struct local_path {
     bool skips_hashes;   /* see may_stay_blob() */
     bool is_stored_data; /* it counts as `both` only for the files that git tracks */
     bool has_tracked;    /* such a path has tracked files other than placeholders */
-    const char *untracked; /* a file of such a path that the user may expect to be sent */
+    /* A file of such a path, if the path has got files before and git tracks none now. */
+    const char *untracked;
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
     struct local_path *root; /* has the volume. NULL: the files are copies */
@@ -70,8 +71,9 @@ const char *cmp_path_label(const struct path_plan *p,
                            const char *start,
                            const struct local_path *path);
 bool cmp_path_names_files(const char *hash);
-/* Such a file only keeps an empty directory in git. */
-bool cmp_path_is_placeholder(const char *file);
+/* The scan's first file that is no placeholder, or NULL. A placeholder only keeps an
+ * empty directory in git. */
+const char *cmp_path_first_content(const json_t *scan);
 bool cmp_path_has_only_placeholders(const struct local_path *path);
 /* The agent gives a volume to the user that the container starts as, unless that is root.
  */

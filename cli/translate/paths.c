@@ -25,8 +25,6 @@
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
 enum { UNASKED_MB_MAX = 1024 };
-/* The limits of the search for untracked files that are meant for the cluster. */
-enum { UNTRACKED_BYTES_MAX = 16 * 1024 * 1024, UNTRACKED_READ_MAX = 64 };
 
 static enum path_kind parse_path_kind(const char *text)
 {
@@ -641,41 +639,14 @@ static void complete_scan(struct path_plan *p, struct local_path *path)
     }
 }
 
-/* Returns an untracked file that git does not ignore, or NULL if those files look like a
- * local database, uploads or logs. Settings and pages are small, and mostly text. With
- * `takes_any`, every file counts as text. */
-static const char *
-find_untracked_text(struct path_plan *p, const struct local_path *path, bool takes_any)
+/* The first file that the path would send if it were not data, or NULL. */
+static const char *first_unsent_file(struct path_plan *p, const struct local_path *path)
 {
-    size_t i, texts = 0, others = 0;
-    const json_t *file;
-    const char *first = NULL;
-    json_auto_t *order = json_deep_copy(path->order), *tracked = json_object();
+    json_auto_t *order = json_deep_copy(path->order);
     (void)json_object_del(order, "onlyTracked");
     cmp_json_set(order, "skipsHashes", json_true());
-    cmp_json_set(order, "maxBytes",
-                 json_integer(cli_integer(path->scan, "bytes") + UNTRACKED_BYTES_MAX));
     json_auto_t *scan = p->r->world->scan(p->r->world->arg, order);
-    if (json_object_get(scan, "error") != NULL) {
-        return NULL;
-    }
-    json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-        cmp_json_set(tracked, json_string_value(file), json_true());
-    }
-    json_array_foreach (json_object_get(scan, "files"), i, file) {
-        const char *name = json_string_value(file);
-        if (texts + others == UNTRACKED_READ_MAX || cmp_path_is_placeholder(name) ||
-            json_object_get(tracked, name) != NULL) {
-            continue;
-        }
-        const char *local = mu_arena_printf(&p->r->arena, "%s/%s", path->local, name);
-        if (!takes_any && (strstr(name, ".log") != NULL || looks_like_data(p, local))) {
-            others++;
-        } else if (texts++ == 0) {
-            first = mu_arena_strdup(&p->r->arena, name);
-        }
-    }
-    return texts > 2 * others ? first : NULL;
+    return mu_arena_strdup(&p->r->arena, cmp_path_first_content(scan));
 }
 
 /* The path's files label in any stored service, or "". A hash of files has priority. */
@@ -719,11 +690,10 @@ static void review_data(struct path_plan *p, struct local_path *path)
                             ? json_is_true(json_object_get(path->scan, "hasTracked"))
                             : !cmp_path_has_only_placeholders(path);
     const char *hash = stored_files_label(p, path);
-    if (path->scan != NULL && !has_failed) {
-        /* As in an exported archive, where nothing tells the tracked files from data. */
-        bool lacks_git = cmp_path_names_files(hash) &&
-                         !json_is_true(json_object_get(path->scan, "hasTracked"));
-        path->untracked = find_untracked_text(p, path, lacks_git);
+    /* As in an exported archive, where nothing tells the tracked files from data. */
+    if (path->scan != NULL && !has_failed && cmp_path_names_files(hash) &&
+        !json_is_true(json_object_get(path->scan, "hasTracked"))) {
+        path->untracked = first_unsent_file(p, path);
     }
     /* Once it has files, a checkout that lacks them must not change its definition. */
     bool gets_files = cmp_path_names_files(hash) ||
