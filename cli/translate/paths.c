@@ -1061,8 +1061,10 @@ fits_global(struct path_plan *p, const struct local_path *path, struct copy_load
 static void plan_global_blobs(struct path_plan *p, struct cmp_app *a)
 {
     const struct cmp_world *w = p->r->world;
-    struct cmp_node *entries =
-        cmp_is_global(a) && w->scan != NULL ? cmp_get(a->service, "volumes") : NULL;
+    if (!cmp_is_global(a) || w->scan == NULL) {
+        return;
+    }
+    struct cmp_node *entries = cmp_get(a->service, "volumes");
     cmp_sort(entries, "target");
     CMP_EACH(entry, entries)
     {

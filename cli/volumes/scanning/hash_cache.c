@@ -172,17 +172,18 @@ static bool make_own_directory(const char *path)
 static void delete_old_caches(const char *path)
 {
     int64_t oldest_s = rt_clock_wall_ms() / 1000 - HASH_CACHE_KEPT_S;
-    DIR *directory = opendir(path);
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
     if (directory == NULL) {
+        plug_close(fd);
         return;
     }
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
     for (const struct dirent *e; (e = readdir(directory)) != NULL;) {
         struct stat st;
-        if (fstatat(dirfd(directory), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+        if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
             S_ISREG(st.st_mode) && st.st_mtime < oldest_s) {
-            (void)unlinkat(dirfd(directory), e->d_name,
-                           0); /* the next save tries again */
+            (void)unlinkat(fd, e->d_name, 0); /* the next save tries again */
         }
     }
     (void)closedir(directory); /* it was only read */

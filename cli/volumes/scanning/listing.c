@@ -62,10 +62,10 @@ static void add_listed(struct cli_listing *l, const char *name, const struct sta
     MU_VEC_PUSH(&l->items, item);
 }
 
-static int read_listed_names(struct cli_listing *l, DIR *directory, dev_t device)
+static int read_listed_names(struct cli_listing *l, DIR *directory, int fd, dev_t device)
 {
     struct stat st;
-    if (fstat(dirfd(directory), &st) < 0) {
+    if (fstat(fd, &st) < 0) {
         return -errno;
     }
     if (st.st_dev != device) {
@@ -81,7 +81,7 @@ static int read_listed_names(struct cli_listing *l, DIR *directory, dev_t device
         if (is_unlisted_name(l, e->d_name)) {
             continue;
         }
-        if (fstatat(dirfd(directory), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
+        if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
             add_listed(l, e->d_name, &st);
         } else if (errno != ENOENT) {
             return -errno;
@@ -101,7 +101,7 @@ void cli_listing_read(int top, dev_t device, const char *path, struct cli_listin
         plug_close(fd);
         return;
     }
-    out->rc = read_listed_names(out, directory, device);
+    out->rc = read_listed_names(out, directory, fd, device);
     (void)closedir(directory); /* it was only read */
 }
 
