@@ -13,8 +13,9 @@ static int view_job(void *instance, const char *id, job_row_cb cb, void *arg)
         return f->is_loading ? MU_E_UNAVAILABLE : 0;
     }
     (void)snprintf(own, sizeof(own), "%s", id);
-    const struct job job = {
-        .id = own, .task = &task, .like = strncmp(id, "each", 4) == 0 ? NULL : like};
+    const struct job job = {.id = own,
+                            .task = f->task != NULL ? f->task : &task,
+                            .like = strncmp(id, "each", 4) == 0 ? NULL : like};
     cb(arg, &(struct job_row){.job = &job, .active_count = 1});
     return 1;
 }
@@ -106,4 +107,6 @@ void fake_jobs_release(struct fake_jobs *f)
         mu_app_unref(f->runs.v[i].release);
     }
     MU_VEC_RELEASE(&f->runs);
+    mu_app_unref(f->task);
+    f->task = NULL;
 }

@@ -19,6 +19,7 @@ struct fake_run {
 struct fake_jobs {
     MU_VEC(struct fake_run) runs; /* oldest first */
     bool is_loading, uses_homes;
+    const struct mu_app *task; /* of every job; owned. NULL: an empty one */
 };
 
 extern const struct job_calls fake_job_calls; /* only the views */

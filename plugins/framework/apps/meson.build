@@ -127,6 +127,7 @@ scheduler_sources = files(
     'machine/releases/probation.c',
     'machine/releases/release.c',
     'machine/releases/runs.c',
+    'machine/releases/shared_files.c',
     'machine/releases/stalls.c',
     'machine/roles.c',
     'machine/rows.c',

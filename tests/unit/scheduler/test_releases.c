@@ -2,6 +2,7 @@
  * what follows a failure. The command of an app names its version. */
 #include <muster/compose.h>
 
+#include "apps/mounts/new_files.h"
 #include "releases_kit.h"
 
 static int promote(struct world *w)
@@ -1174,6 +1175,182 @@ static void stopping_for_a_migration_waits_until_all_masters_know_it(void **stat
     world_close(&w);
 }
 
+/* ---- files that services share ---- */
+
+/* Each mount is three letters: the volume, the path and the version of its files. A
+ * capital letter stands for a volume without the project's files. */
+static struct mu_app *mounting(const char *mounts, struct mu_app *a)
+{
+    struct mu_compose *c = mu_compose_create();
+    set_text(&c->service, strrchr(a->id, '/') + 1);
+    for (const char *m = mounts; *m != '\0'; m += m[3] == ' ' ? 4 : 3) {
+        char volume[] = {m[0], '\0'}, label[] = PLUG_LABEL_FILES "?";
+        const struct mu_compose_mount mount = {.kind = m[0] >= 'a' ? MU_COMPOSE_BOTH
+                                                                   : MU_COMPOSE_DATA,
+                                               .target = volume,
+                                               .volume = volume};
+        (void)mu_compose_add_mount(c, &mount);
+        label[strlen(PLUG_LABEL_FILES)] = m[1];
+        mu_pairs_add(&a->labels, label, (char[]){m[2], '\0'});
+    }
+    mu_app_set_compose(a, c);
+    return a;
+}
+
+static void a_launch_changes_only_the_files_that_it_names(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *launched, *old, *next;
+        bool changes;
+    } cases[] = {
+        {"aa2", "aa1", "aa2", true},
+        {"aa1", "aa1", "aa1", false},
+        {"", "aa1", "aa2", false},
+        {"bb2", "aa1", "aa2", false},
+        {"aa2", "aa0", "aa2", true},              /* the first files */
+        {"aa2", "aa1", "", true},                 /* the code moves into the image */
+        {"aa2", "", "aa2", false},                /* a new mount */
+        {"aa2", "ap1", "ap2", true},              /* ./app and ./app/public */
+        {"aa2", "ap1", "ap1", false},             /* ./app/public is unchanged */
+        {"bb1", "aa1 bb1", "aa2 bb1", false},     /* the shared directory is unchanged */
+        {"bb2 Uu0", "aa1 Uu0", "aa2 Uu0", false}, /* they share only the uploads */
+        {"Uu2", "Uu1", "Uu2", true},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct mu_app *launched = mounting(cases[i].launched, make_app("/p/job", 1));
+        struct mu_app *old = mounting(cases[i].old, make_app("/p/a", 1));
+        struct mu_app *next = mounting(cases[i].next, make_app("/p/a", 1));
+        if (plug_launch_changes_files(launched, old, next) != cases[i].changes) {
+            fail_msg("case %zu", i);
+        }
+        mu_app_unref(launched);
+        mu_app_unref(old);
+        mu_app_unref(next);
+    }
+}
+
+/* `web` waits for a migration, which needs `db`. `front` depends on `web`. */
+enum { FRONT, WEB, WORKER, DB, SERVICE_COUNT };
+static const char *const service_ids[] = {"/p/front", "/p/web", "/p/worker", "/p/db"};
+
+struct sharing_case {
+    const char *job, *old[SERVICE_COUNT], *next[SERVICE_COUNT];
+    /* For each service during the migration: 'o'ld instances, 'n'ew ones, or '-'. */
+    const char *during;
+};
+
+static void depend_on(struct mu_app *a, const char *id, const char *job_id)
+{
+    a->depends_on =
+        mu_xrealloc_array(a->depends_on, a->depends_on_count + 1, sizeof(*a->depends_on));
+    a->depends_on[a->depends_on_count++] = (struct mu_dependency){
+        .app_id = mu_xstrdup(id), .job_id = job_id != NULL ? mu_xstrdup(job_id) : NULL};
+    mu_strings_add(&a->dependencies, id);
+}
+
+static void put_services(struct world *w, const char *const *mounts, const char *cmd)
+{
+    struct mu_app *apps[SERVICE_COUNT];
+    for (size_t i = 0; i < SERVICE_COUNT; i++) {
+        apps[i] = pausing(mounting(mounts[i], version(service_ids[i], cmd, 0)));
+    }
+    depend_on(apps[FRONT], "/p/web", NULL);
+    if (strcmp(cmd, "new") == 0) {
+        depend_on(after("migrate", apps[WEB]), "/p/db", "migrate");
+    }
+    const struct mu_command_request c = {.struct_size = sizeof(c),
+                                         .type = MU_CMD_APPS_PUT,
+                                         .apps = (const struct mu_app *const *)apps,
+                                         .app_count = SERVICE_COUNT};
+    uint64_t token = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, token);
+    for (size_t i = 0; i < SERVICE_COUNT; i++) {
+        mu_app_unref(apps[i]);
+    }
+}
+
+static const struct sharing_case *sharing;
+
+/* A service that pauses is gone before the job or db launches, and front before web. */
+static void forbid_new_files_on_old_schema(struct world *w)
+{
+    bool has_run = w->jobs.runs.count > 0;
+    if (has_run && w->jobs.runs.v[0].state > JOB_RUN_ACTIVE) {
+        return;
+    }
+    bool db_brings_files = sharing->next[DB][0] == 'a' &&
+                           strcmp(sharing->old[DB], sharing->next[DB]) != 0 &&
+                           fake_count(w, "/p/db", false, "new") > 0;
+    for (size_t i = 0; i < SERVICE_COUNT; i++) {
+        bool pauses = sharing->during[i] == '-';
+        assert_false(sharing->during[i] != 'n' &&
+                     fake_count(w, service_ids[i], false, "new") > 0);
+        assert_false(pauses && (has_run || db_brings_files) &&
+                     fake_count(w, service_ids[i], false, NULL) > 0);
+    }
+    assert_false(sharing->during[FRONT] == '-' &&
+                 fake_count(w, "/p/front", false, NULL) > 0 &&
+                 fake_count(w, "/p/web", false, NULL) < 3);
+}
+
+static void migrate_with_shared_files(uint32_t result)
+{
+    struct world w;
+    world_open(&w);
+    put_services(&w, sharing->old, "old");
+    pass(&w, 20000);
+    w.jobs.task = mounting(sharing->job, make_app("/p/migrate", 1));
+    w.watch = forbid_new_files_on_old_schema;
+    put_services(&w, sharing->next, "new");
+    pass(&w, 5000);
+    move_run(&w, 0, JOB_RUN_ACTIVE);
+    /* A new leader does not know the job's mounts at once. */
+    w.jobs.is_loading = true;
+    world_crash(&w);
+    pass(&w, 5000);
+    w.jobs.is_loading = false;
+    pass(&w, 2 * DEADLINE_MS);
+    for (size_t i = 0; i < SERVICE_COUNT; i++) {
+        char want = sharing->during[i];
+        assert_int_equal(fake_count(&w, service_ids[i], false, "old"), 3 * (want == 'o'));
+        assert_int_equal(fake_count(&w, service_ids[i], false, "new"), 3 * (want == 'n'));
+    }
+    assert_has(view_deployment(&w).waiting_for, "migrate, whose run is running");
+    move_run(&w, 0, result);
+    pass(&w, 60000);
+    /* A pause would leave the new files in the volume. */
+    bool is_paused = result == JOB_RUN_FAILED && strchr(sharing->during, '-') == NULL;
+    assert_int_equal(view_deployment(&w).found, is_paused);
+    for (size_t i = 0; !is_paused && i < SERVICE_COUNT; i++) {
+        const char *cmd = result == JOB_RUN_SUCCESS ? "new" : "old";
+        assert_int_equal(fake_count(&w, service_ids[i], false, cmd), 3);
+    }
+    world_close(&w);
+}
+
+static void no_old_instance_sees_new_files_before_the_migration_is_done(void **state)
+{
+    (void)state;
+    static const struct sharing_case cases[] = {
+        /* The migration mounts the changed files. */
+        {"aa2", {"aa1", "aa1", "aa1", ""}, {"aa2", "aa2", "aa2", ""}, "---n"},
+        {"aa2", {"ap1", "aa1", "bb1", "ad1"}, {"ap1", "aa2", "bb1", "ad1"}, "o-nn"},
+        /* It has its own image. */
+        {"", {"aa1", "aa1", "aa1", "dd1"}, {"aa2", "aa2", "aa2", "dd2"}, "ooon"},
+        {"", {"", "aa1", "", ""}, {"", "aa2", "aa2", ""}, "ooon"},
+        /* The database brings the files, because it starts before the migration. */
+        {"", {"", "aa1", "aa1", "aa1"}, {"", "aa2", "aa2", "aa2"}, "o--n"},
+        /* No file changes. */
+        {"aa1", {"ap1", "aa1", "aa1", ""}, {"ap1", "aa1", "aa1", ""}, "oonn"},
+    };
+    for (sharing = cases; sharing < cases + COUNT_OF(cases); sharing++) {
+        migrate_with_shared_files(JOB_RUN_SUCCESS);
+        migrate_with_shared_files(JOB_RUN_FAILED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1224,6 +1401,8 @@ int main(void)
         cmocka_unit_test(a_shared_migration_waits_for_the_stop_first_service),
         cmocka_unit_test(a_new_leader_starts_no_stopped_service_during_an_earlier_step),
         cmocka_unit_test(stopping_for_a_migration_waits_until_all_masters_know_it),
+        cmocka_unit_test(a_launch_changes_only_the_files_that_it_names),
+        cmocka_unit_test(no_old_instance_sees_new_files_before_the_migration_is_done),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

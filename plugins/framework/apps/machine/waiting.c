@@ -34,6 +34,7 @@
 #include "machine/orphans/wait.h"
 #include "machine/releases/migration.h"
 #include "machine/releases/runs.h"
+#include "machine/releases/shared_files.h"
 #include "machine/releases/stalls.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
@@ -509,6 +510,28 @@ static void put_unready_volumes(const struct scheduler *s,
     }
 }
 
+static bool put_wait_for_jobs(const struct scheduler *s,
+                              const struct sched_app *a,
+                              struct mu_buf *out)
+{
+    if (a->deployment == NULL) {
+        return false;
+    }
+    const struct sched_app *runner =
+        release_awaited_job(a) != NULL ? a : shared_files_find_job(s, a);
+    if (runner != NULL) {
+        runs_put_waiting(s, runner, app_name(a), out);
+        put_pending(s, a, out);
+        return true;
+    }
+    const struct sched_app *unstopped = shared_files_find_unstopped(s, a);
+    if (unstopped != NULL) {
+        (void)mu_buf_printf(out, "%s: it starts when %s has stopped", app_name(a),
+                            app_name(unstopped));
+    }
+    return unstopped != NULL;
+}
+
 void waiting_put_app(const struct scheduler *s,
                      const struct sched_app *a,
                      uint64_t now_ms,
@@ -517,9 +540,7 @@ void waiting_put_app(const struct scheduler *s,
     if (stops_put_waiting(s, a, out) || order_put_waiting(s, a, now_ms, out)) {
         return;
     }
-    if (release_awaited_job(a) != NULL) {
-        runs_put_waiting(s, a, out);
-        put_pending(s, a, out);
+    if (put_wait_for_jobs(s, a, out)) {
         return;
     }
     if (a->def != NULL && a->def->holds_only) {

@@ -291,8 +291,9 @@ static void choose_answer_to_failure(const struct deployment *d, struct queued_c
     for (size_t i = 0; i < d->change_count; i++) {
         restores = restores || release_restores(d, &d->changes[i]);
     }
-    bool pauses = d->release.must_pause || (culprit->to->release.pauses_on_failure &&
-                                            (restores || culprit->back != NULL));
+    bool pauses = d->release.must_pause ||
+                  (culprit->to->release.pauses_on_failure && !before_needs_rollback(d) &&
+                   (restores || culprit->back != NULL));
     c->type = pauses ? CMD_RELEASE_PAUSE : MU_CMD_DEPLOYMENT_STOP;
     /* With nothing to restore, the deployment just ends. */
     c->force = !restores;

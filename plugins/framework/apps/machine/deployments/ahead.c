@@ -402,7 +402,11 @@ static uint32_t count_running(const struct tally *t)
            tally_both(t, CLASS_UP) + tally_both(t, CLASS_SICK);
 }
 
-bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held)
+/* *out_done is the preparation that has ended, if t has needed one. */
+static bool prepare_successor(struct scheduler *s,
+                              const struct sched_task *t,
+                              uint32_t held,
+                              struct preparation **out_done)
 {
     const struct sched_app *a = t->app;
     struct goal g;
@@ -428,7 +432,8 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
         p = NULL;
     }
     if (p != NULL && (p->state == PREPARATION_DONE || p->state == PREPARATION_SKIPPED)) {
-        hand_over(s, p, t, g.def);
+        p->is_wanted = true;
+        *out_done = p;
         return true;
     }
     bool has_successor = running + a->tally.n[0][CLASS_STARTING] > count + held;
@@ -437,6 +442,24 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
     }
     keep_preparing(s, p != NULL ? p : preparation_add(s, t, &id, &g), g.def);
     return false;
+}
+
+bool ahead_is_ready(struct scheduler *s, const struct sched_task *t)
+{
+    struct preparation *done = NULL;
+    return prepare_successor(s, t, 0, &done);
+}
+
+bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held)
+{
+    struct preparation *done = NULL;
+    bool may_stop = prepare_successor(s, t, held, &done);
+    if (done != NULL) {
+        struct goal g;
+        goal_of(t->app, &g);
+        hand_over(s, done, t, g.def);
+    }
+    return may_stop;
 }
 
 int ahead_fetch_for_move(struct scheduler *s,

@@ -42,6 +42,8 @@ struct ahead {
  * time, or else the preparation is cancelled. `held` is the number of the app's tasks for
  * which the caller has just got false. */
 bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t held);
+/* The same, but the caller need not kill t yet. */
+bool ahead_is_ready(struct scheduler *s, const struct sched_task *t);
 /* The volumes of t are to move to h. Returns 0 if its successor need not fetch anything
  * there. Otherwise `why` explains the error: MU_E_CONFLICT if the fetching has failed, or
  * -EINPROGRESS, and then the caller must ask again within a second. */

@@ -35,6 +35,7 @@
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
 #include "machine/moves/plan.h"
+#include "machine/releases/before.h"
 #include "machine/releases/hold.h"
 #include "machine/states.h"
 #include "machine/tasks/kills.h"
@@ -521,13 +522,27 @@ static void kill_wiped(struct scheduler *s, struct sched_app *a)
     }
 }
 
+static bool are_successors_ready(struct scheduler *s, struct sched_app *a)
+{
+    bool are_ready = true;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if ((runs(t, 1, true) || runs(t, 1, false)) && !ahead_is_ready(s, t)) {
+            are_ready = false;
+        }
+    }
+    return are_ready;
+}
+
 /* As in a restart, a running instance stays until its host is ready for the successor. */
 static void stop_for_jobs(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
     static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE, CLASS_SILENT,
                                       CLASS_INACTIVE};
     queue_want(s, a, NULL, 0);
-    if (lending_must_wait(s, g->def)) {
+    struct change_state *st = &a->deployment->states[a->change];
+    st->is_ready_to_stop = !lending_must_wait(s, g->def) && are_successors_ready(s, a);
+    if (!st->is_ready_to_stop || before_find_earlier_stop(s, a) != NULL) {
         return;
     }
     for (int old = 0; old <= 1; old++) {

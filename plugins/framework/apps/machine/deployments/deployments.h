@@ -37,6 +37,8 @@ struct change_state {
     bool may_migrate, is_kept;
     struct release_watch watch;
     struct job_state job;
+    struct files_state files;
+    bool is_ready_to_stop; /* for the jobs: the hosts have what its successors need */
 };
 /* Before a deployment gives up the volumes of deleted apps, it trims its record: only the
  * deletions stay in the record. steps.c explains why. */
@@ -62,8 +64,10 @@ struct deployment {
     bool broke_min_health;
     /* One of its changes has `dependents`. */
     bool has_stop_order;
-    bool only_creates; /* all its apps are new */
-    bool has_order;    /* one of them has `dependsOn` */
+    bool only_creates;        /* all its apps are new */
+    bool has_order;           /* one of them may have to wait */
+    bool has_undecided_files; /* see releases/shared_files.h */
+    size_t stop_progress;     /* the last result of before_stop_progress() */
     struct release_state release;
     struct mu_list link;  /* in scheduler.deployments */
     struct mu_list dirty; /* in scheduler.dirty_deployments */

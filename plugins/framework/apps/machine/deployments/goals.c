@@ -116,10 +116,10 @@ static void find_goal(const struct sched_app *a, struct goal *out)
         return;
     }
     const struct change_state *st = &a->deployment->states[a->change];
-    if (before_keeps_stopped(a)) {
-        /* A new leader begins with the first step again, while the job may be running. */
+    enum before_stop stop = before_stop_of(a);
+    if (stop != BEFORE_RUNS) {
         out->mode = GOAL_HOLD;
-        out->stops_for_jobs = st->step <= a->deployment->current;
+        out->stops_for_jobs = stop == BEFORE_STOPS;
         out->def = out->stops_for_jobs ? a->def : NULL;
         out->count = out->stops_for_jobs ? out->count : 0;
         return;

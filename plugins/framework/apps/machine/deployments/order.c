@@ -11,6 +11,7 @@
 #include "machine/machine.h"
 #include "machine/releases/before.h"
 #include "machine/releases/faults.h"
+#include "machine/releases/shared_files.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
@@ -37,9 +38,16 @@ void order_plan(struct deployment *d)
     for (size_t i = 0; MU_ID_EMPTY(d->release.undoes) && i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         struct change_state *st = &d->states[i];
-        st->is_waiting = st->step > 0 && c->to != NULL && c->to->depends_on_count > 0 &&
-                         c->to->instances > 0 && brings_first_instances(c, st->kind);
-        d->has_order = d->has_order || st->is_waiting;
+        if (st->step == 0 || c->to == NULL || c->to->instances == 0 ||
+            !brings_first_instances(c, st->kind)) {
+            continue;
+        }
+        if (shared_files_concern(d, c)) {
+            st->files.role = FILES_UNDECIDED;
+            d->has_undecided_files = true;
+        }
+        st->is_waiting = c->to->depends_on_count > 0 || st->files.role != FILES_FREE;
+        d->has_order = d->has_order || st->is_waiting || before_is_stop_first(c->to);
     }
 }
 
@@ -170,10 +178,14 @@ find_unmet(const struct scheduler *s, const struct sched_app *a, const char *job
 void order_settle(struct scheduler *s, struct sched_app *a)
 {
     struct deployment *d = a->deployment;
-    if (d == NULL || !d->states[a->change].is_waiting) {
+    if (d == NULL) {
         return;
     }
+    shared_files_settle(s, d);
     struct change_state *st = &d->states[a->change];
+    if (!st->is_waiting) {
+        return;
+    }
     const char *job_id = release_awaited_job(a);
     st->awaited = NULL;
     if (job_id == NULL && tally_present(&a->tally, 0) + failure_finished(a, a->def) > 0) {
@@ -181,7 +193,9 @@ void order_settle(struct scheduler *s, struct sched_app *a)
     } else if (st->step <= d->current && d->release.halt == HALT_NONE &&
                !st->job.has_run) {
         st->awaited = find_unmet(s, a, job_id);
-        st->is_waiting = job_id != NULL || st->awaited != NULL;
+        st->is_waiting = job_id != NULL || st->awaited != NULL ||
+                         shared_files_find_job(s, a) != NULL ||
+                         shared_files_find_unstopped(s, a) != NULL;
         /* Failures of the old version must not delay the new one. */
         if (!st->is_waiting && a->is_held_back && a->launch.def != a->def) {
             queue_reset(s, a);
@@ -193,6 +207,12 @@ uint64_t order_judge(struct scheduler *s, struct sched_app *a)
 {
     const struct deployment *d = a->deployment;
     const struct mu_dependency *entry = d != NULL ? d->states[a->change].awaited : NULL;
+    /* The deadline of the job's own app limits this wait. */
+    if (d != NULL && release_awaited_job(a) == NULL &&
+        shared_files_find_job(s, a) != NULL && entry == NULL) {
+        release_progress(s, a, ORDER_AGAIN_MS);
+        return later_ms(s->now.mono_ms, ORDER_AGAIN_MS);
+    }
     if (entry == NULL) {
         return MU_NEVER_MS;
     }
@@ -213,8 +233,13 @@ uint64_t order_judge(struct scheduler *s, struct sched_app *a)
     return later_ms(s->now.mono_ms, ORDER_AGAIN_MS);
 }
 
-void order_wake(struct scheduler *s, const struct deployment *d)
+void order_wake(struct scheduler *s, struct deployment *d)
 {
+    size_t progress = d->has_order ? before_stop_progress(s, d) : 0;
+    if (progress != d->stop_progress) {
+        d->stop_progress = progress;
+        deployment_mark_apps_dirty(s, d);
+    }
     for (size_t i = 0; d->has_order && i < d->change_count; i++) {
         const struct change_state *st = &d->states[i];
         if ((st->awaited != NULL && prospect_of(s, d, st->awaited) == PROSPECT_MET) ||

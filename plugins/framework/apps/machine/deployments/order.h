@@ -2,7 +2,8 @@
  *
  * A step waits for all apps of the step before. An app with `dependsOn` shares the step
  * of the apps that it names, and keeps its old version until just their conditions hold.
- * Each of its jobs can have conditions of its own.
+ * Each of its jobs can have conditions of its own. An app with changed files also waits
+ * for the jobs of other apps (releases/shared_files.h).
  *
  * Nothing is stored: an instance or a run proves to a new leader that its wait is over.
  * Scaling, rollbacks and the replacement of a lost instance do not wait. */
@@ -21,7 +22,7 @@ void order_settle(struct scheduler *s, struct sched_app *a);
 /* Fail the app's release if it waits in vain. Returns when to look again. */
 uint64_t order_judge(struct scheduler *s, struct sched_app *a);
 /* An app of d has changed. Mark those as dirty whose wait is over. */
-void order_wake(struct scheduler *s, const struct deployment *d);
+void order_wake(struct scheduler *s, struct deployment *d);
 /* Append "/web: /db is not healthy yet". Returns false if the app waits for no other. */
 bool order_put_waiting(const struct scheduler *s,
                        const struct sched_app *a,

@@ -171,13 +171,88 @@ bool before_is_stop_first(const struct mu_app *def)
            !def->every_host;
 }
 
-bool before_keeps_stopped(const struct sched_app *a)
+size_t before_find_job(const struct deployment *d)
 {
-    const struct scheduler_change *c = release_of(a);
+    size_t i = 0;
+    while (i < d->change_count && release_next_job(&d->changes[i]) == NULL) {
+        i++;
+    }
+    return i;
+}
+
+static bool stops_for_files(const struct change_state *st)
+{
+    return st->is_waiting && st->files.role == FILES_STOP;
+}
+
+bool before_needs_rollback(const struct deployment *d)
+{
+    bool has_stopped = false;
+    for (size_t i = 0; i < d->change_count; i++) {
+        has_stopped = has_stopped || stops_for_files(&d->states[i]);
+    }
+    return has_stopped && before_find_job(d) < d->change_count;
+}
+
+enum before_stop before_stop_of(const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    const struct change_state *st = &d->states[a->change];
+    if (st->is_waiting && st->files.role == FILES_UNDECIDED) {
+        return BEFORE_FROZEN;
+    }
+    if (d->release.halt != HALT_NONE) {
+        return stops_for_files(st) && before_needs_rollback(d) ? BEFORE_FROZEN
+                                                               : BEFORE_RUNS;
+    }
+    size_t step = stops_for_files(st) ? st->files.stop_step : SIZE_MAX;
     /* A tag that cannot be resolved must cost no downtime. */
-    return c != NULL && c->before.since_ms != 0 && before_is_stop_first(a->def) &&
-           !plug_images_are_pending(a->def) && a->deployment->release.halt == HALT_NONE &&
-           release_is_early(a);
+    if (d->changes[a->change].before.since_ms != 0 && before_is_stop_first(a->def) &&
+        !plug_images_are_pending(a->def) && release_is_early(a) && st->step < step) {
+        step = st->step;
+    }
+    if (step == SIZE_MAX) {
+        return BEFORE_RUNS;
+    }
+    /* A new leader begins with the first step again, while the job may be running. */
+    return step <= d->current ? BEFORE_STOPS : BEFORE_FROZEN;
+}
+
+/* The app of this change if it stops for the jobs now. Otherwise NULL. */
+static const struct sched_app *
+get_stopping(const struct scheduler *s, const struct deployment *d, size_t change)
+{
+    const struct sched_app *a = app_get(s, d->changes[change].app_id);
+    return a != NULL && a->deployment == d && before_stop_of(a) == BEFORE_STOPS ? a
+                                                                                : NULL;
+}
+
+const struct sched_app *before_find_earlier_stop(const struct scheduler *s,
+                                                 const struct sched_app *a)
+{
+    const struct deployment *d = a->deployment;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct sched_app *other = get_stopping(s, d, i);
+        if (other != NULL && other != a && tally_all_present(&other->tally) > 0 &&
+            (!d->states[i].is_ready_to_stop ||
+             release_names_job(&other->def->dependencies, a->id))) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+static bool must_stop_for(const struct deployment *d, size_t change, const char *job_id)
+{
+    const struct scheduler_change *c = &d->changes[change];
+    const struct change_state *st = &d->states[change];
+    if ((st->is_waiting && st->files.role == FILES_UNDECIDED) ||
+        (stops_for_files(st) && st->files.stop_step <= d->current)) {
+        return true;
+    }
+    /* An app of a later step would never stop for this one. */
+    return job_id != NULL && before_is_stop_first(c->to) && st->step <= d->current &&
+           release_next_job(c) != NULL && release_names_job(&c->to->jobs_before, job_id);
 }
 
 const struct sched_app *before_find_unstopped(const struct scheduler *s,
@@ -185,17 +260,25 @@ const struct sched_app *before_find_unstopped(const struct scheduler *s,
 {
     const struct deployment *d = a->deployment;
     for (size_t i = 0; i < d->change_count; i++) {
-        const struct scheduler_change *c = &d->changes[i];
-        /* An app of a later step would never stop for this one. */
-        if (!before_is_stop_first(c->to) || d->states[i].step > d->current ||
-            release_next_job(c) == NULL ||
-            !release_names_job(&c->to->jobs_before, release_awaited_job(a))) {
-            continue;
-        }
-        const struct sched_app *other = app_get(s, c->app_id);
+        const struct sched_app *other = must_stop_for(d, i, release_awaited_job(a))
+                                            ? app_get(s, d->changes[i].app_id)
+                                            : NULL;
         if (other != NULL && tally_all_present(&other->tally) > 0) {
             return other;
         }
     }
     return NULL;
+}
+
+size_t before_stop_progress(const struct scheduler *s, const struct deployment *d)
+{
+    size_t progress = 0;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct sched_app *a = get_stopping(s, d, i);
+        if (a != NULL) {
+            progress +=
+                tally_all_present(&a->tally) == 0 ? 3 : 1 + d->states[i].is_ready_to_stop;
+        }
+    }
+    return progress;
 }

@@ -6,9 +6,10 @@
  * instances, the record of the version keeps the debt for the next deployment.
  * A version that has waited in vain for another app keeps the same debt.
  *
- * A service with `stops_before_jobs` is the exception: its instances stop before the
- * first job starts, because they may hold a lock that the job needs. The old version
- * starts again when the release halts.
+ * Two kinds of service stop before the first job starts. One with `stops_before_jobs` may
+ * hold a lock that the job needs. The other would serve new files (shared_files.h). They
+ * stop when all of them have their new images, and in reverse dependency order, so that
+ * requests wait in the gateway and not in a container that is about to stop.
  *
  * runs.h talks to the job scheduler. The functions here only read the apps. */
 #ifndef MU_APPS_MACHINE_RELEASES_BEFORE_H
@@ -42,12 +43,28 @@ const struct mu_app *before_launchable(const struct sched_app *a,
  * does a project's rollback run them. Both arguments may be NULL. */
 bool before_has_never_run(const struct sched_app *a, const struct mu_app *to);
 
+/* The index of a change of d that still needs a job, or d->change_count. */
+size_t before_find_job(const struct deployment *d);
+
+enum before_stop {
+    BEFORE_RUNS,
+    BEFORE_FROZEN, /* no instance starts, and none stops */
+    BEFORE_STOPS
+};
 /* `def` may be NULL. */
 bool before_is_stop_first(const struct mu_app *def);
-/* Must the app launch no instance, because it stops for the jobs of its release? */
-bool before_keeps_stopped(const struct sched_app *a);
+/* What the jobs of the app's deployment mean for its instances at this moment. */
+enum before_stop before_stop_of(const struct sched_app *a);
+/* With BEFORE_STOPS: the app that must become ready to stop, or stop, before `a`. */
+const struct sched_app *before_find_earlier_stop(const struct scheduler *s,
+                                                 const struct sched_app *a);
 /* The app of a's deployment whose instances must exit before a's job starts, or NULL. */
 const struct sched_app *before_find_unstopped(const struct scheduler *s,
                                               const struct sched_app *a);
+/* This number changes when the result of one of those two functions may have changed. */
+size_t before_stop_progress(const struct scheduler *s, const struct deployment *d);
+/* May the volumes have files that no old instance of d can run? Only a rollback takes
+ * them back. */
+bool before_needs_rollback(const struct deployment *d);
 
 #endif

@@ -38,6 +38,21 @@ struct job_state {
     bool has_run; /* the run exists, so it waits for no other app */
 };
 
+/* What shared_files.c has decided for one app. */
+enum files_role {
+    FILES_FREE,      /* its launches change no files of a running instance */
+    FILES_UNDECIDED, /* the job scheduler is loading, so it neither starts nor stops */
+    FILES_WAIT,      /* its old instances serve until the jobs are done */
+    FILES_STOP       /* they stop, because a launch before that changes their files */
+};
+struct files_state {
+    uint32_t role; /* enum files_role */
+    /* A job cannot start without the app's new instances. So these wait only for the
+     * app's own jobs, and for the apps that stop. */
+    bool is_needed;
+    size_t stop_step; /* with FILES_STOP: the step of that launch */
+};
+
 enum release_halt {
     HALT_NONE,
     /* A release has failed, and the registry does not know yet. */

@@ -467,6 +467,7 @@ put_seen_run(const struct scheduler *s, const struct seen_run *r, struct mu_buf 
 
 void runs_put_waiting(const struct scheduler *s,
                       const struct sched_app *a,
+                      const char *name,
                       struct mu_buf *out)
 {
     const struct job_views v = job_views_of(s);
@@ -475,9 +476,9 @@ void runs_put_waiting(const struct scheduler *s,
     bool is_for_each = false;
     const struct plug_phrase service = service_of_job(s, job_id);
     if (service.s[0] != '\0') {
-        (void)mu_buf_printf(out, "%s: it starts after %s", app_name(a), service.s);
+        (void)mu_buf_printf(out, "%s: it starts after %s", name, service.s);
     } else {
-        (void)mu_buf_printf(out, "%s: the job %s", app_name(a), job_id);
+        (void)mu_buf_printf(out, "%s: the job %s", name, job_id);
     }
     if (read_job_kind(&v, job_id, &is_for_each) <= 0) {
         (void)mu_buf_puts(out, ", which the job scheduler has not loaded");
@@ -485,6 +486,9 @@ void runs_put_waiting(const struct scheduler *s,
     }
     find_own_run(&v, release_of(a), job_id, &run);
     const struct sched_app *unstopped = before_find_unstopped(s, a);
+    const struct sched_app *earlier =
+        unstopped != NULL ? before_find_earlier_stop(s, unstopped) : NULL;
+    unstopped = earlier != NULL ? earlier : unstopped;
     if (run.state != 0) {
         (void)mu_buf_puts(out, ", whose ");
         put_seen_run(s, &run, out);

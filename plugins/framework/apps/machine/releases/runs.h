@@ -37,8 +37,10 @@ int runs_check(const struct scheduler *s,
 /* Examine the run that the app waits for. It is started, and its failure counts, only if
  * `is_due`. Returns when to look again. */
 uint64_t runs_pursue(struct scheduler *s, struct sched_app *a, bool is_due);
+/* Append what the job of `a` does, as the wait of the app with this name. */
 void runs_put_waiting(const struct scheduler *s,
                       const struct sched_app *a,
+                      const char *name,
                       struct mu_buf *out);
 
 void runs_on_change(struct scheduler *s, const char *job_id);
