@@ -20,6 +20,7 @@ cli_sources = files(
     'apply/origin.c',
     'apply/origin_rules.c',
     'apply/outcome.c',
+    'apply/pauses.c',
     'apply/planning.c',
     'apply/readers.c',
     'apply/review.c',

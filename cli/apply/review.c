@@ -10,6 +10,7 @@
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
 #include "cli/apply/origin.h"
+#include "cli/apply/pauses.h"
 #include "cli/apply/service_diff.h"
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/exit_status.h"
@@ -33,6 +34,7 @@ void cli_review_print(const struct cli_applying *a, bool is_brief)
         cli_diff_print_jobs(a->s, a->job_diff, a->diff, is_brief);
         cli_diff_print(a->s, a->diff, is_brief);
     }
+    cli_pauses_print(a->s, &a->sources.stack, a->diff);
     cli_corrected_print(a->s, a->diff, a->job_diff);
 }
 

@@ -2,11 +2,12 @@
 import json
 import pathlib
 import tempfile
+import threading
 
 import cluster
 from cluster import check, wait
 from compose import convert, muster
-from differential_kit import Project, one_host
+from differential_kit import HOST, Project, one_host
 
 PROJECT = """
 x-all: &all {image: probe, stop_grace_period: 0s, volumes: ["${OUT}:/out"], deploy: {update_config: {monitor: 0s}}}
@@ -27,6 +28,25 @@ services:
     volumes: ["${OUT}:/out", "db:/db"]
     deploy: {update_config: {monitor: 0s%s}}
     depends_on: {migrate: {condition: service_completed_successfully}}
+volumes: {db: }
+"""
+# As with nginx and PHP-FPM, `front` mounts a part of the code and passes each request on. It finishes its requests before it exits.
+SHARED = """
+x-all: &all {image: probe, init: true, deploy: {update_config: {monitor: 0s}}}
+services:
+  migrate: {image: probe, command: sh /app/migrate, volumes: ["./app:/app", "db:/db"]}
+  back:
+    <<: *all
+    command: httpd -f -p 9000 -h /app
+    expose: [9000]
+    volumes: ["./app:/app", "db:/db"]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+  front:
+    <<: *all
+    command: sh -c 'trap "while pidof wget; do sleep 0.1; done; exit" TERM; httpd -f -p 80 -h /public & wait'
+    ports: ["8071:80"]
+    volumes: ["./app/public:/public"]
+    depends_on: [back]
 volumes: {db: }
 """
 # No instance starts.
@@ -100,6 +120,38 @@ def a_service_with_a_lock_stops_for_its_migration(p):
     check(release("true", 4), "the migration gets the lock", p.said)
     p.wait("web", 3)
     check(p.lines("web") == ["1", "1", "4"], "the old version came back after the failure", p.lines("web"))
+    check(release("true", 4) and p.lines("web") == ["1", "1", "4"], "an unchanged project stops nothing", p.said)
+
+
+def visitors_never_get_new_code_on_the_old_schema(p):
+    def write(column, migration):
+        p.write("app/cgi-bin/page", f"#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'; cat /db/{column} || echo no-{column}\n", 0o755)
+        p.write("app/public/cgi-bin/page", f"#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n{column}:'; wget -qO- http://back:9000/cgi-bin/page\n", 0o755)
+        p.write("app/migrate", migration)
+
+    def ask():
+        return p.visit("curl", "-sf", "-m", "30", f"http://{HOST}:8071/cgi-bin/page")
+
+    def release(column, migration):
+        write(column, migration)
+        deploy, pages = threading.Thread(target=lambda: results.append(p.up(may_fail=True))), []
+        deploy.start()
+        while deploy.is_alive():
+            pages.append(ask())
+        return set(pages)
+
+    results = []
+    p.write("compose.yaml", SHARED)
+    write("a", "echo a >/db/a")
+    p.up()
+    wait(lambda: ask() == "a:a", "the first version serves")
+    # The gateway holds requests only for some seconds, which a slow machine may exceed. Then the page is empty.
+    pages = release("b", "sleep 1; exit 1")
+    check(results == [False] and pages <= {"a:a", ""}, "visitors get only the old version", pages, p.said)
+    check("Pauses /shared/back, /shared/front while" in p.said, "up announces the pause", p.said)
+    wait(lambda: ask() == "a:a", "the old version serves after the failure")
+    pages = release("b", "sleep 1; echo b >/db/b")
+    check(results[1] and pages <= {"a:a", "b:b", ""} and ask() == "b:b", "the new code starts on the new schema", pages, p.said)
 
 
 def only_its_own_failure_ends_a_service(c, p):
@@ -130,10 +182,12 @@ def an_old_service_that_has_exited_runs_no_more(c, p):
 
 
 def projects_start_and_end():
-    with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends, Project("locked", c) as locked:
+    with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends, Project("locked", c) as locked, \
+            Project("shared", c) as shared:
         an_old_service_that_has_exited_runs_no_more(c, exited)
         a_stored_service_gets_the_current_rules(c, stored)
         a_service_with_a_lock_stops_for_its_migration(locked)
+        visitors_never_get_new_code_on_the_old_schema(shared)
         a_job_without_rerun_runs_for_new_files(ends)
         only_its_own_failure_ends_a_service(c, ends)
 
