@@ -3,34 +3,39 @@
 
 #include "apps/mounts/new_files.h"
 #include "base/alloc.h"
+#include "base/arena.h"
 #include "cli/apply/diff_text.h"
 #include "cli/described.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
 
-/* The parts of a definition that apps/mounts/new_files.h reads. */
-static struct mu_app *decode_mounted_files(const json_t *definition)
+/* The parts of a definition that apps/mounts/new_files.h reads. The portable client lacks
+ * the functions of struct mu_app. */
+static struct mu_app decode_mounted_files(struct mu_arena *arena,
+                                          const json_t *definition)
 {
-    struct mu_app *app = mu_app_create();
-    struct mu_compose *compose = mu_compose_create();
+    json_t *labels = json_object_get(definition, "labels");
+    const json_t *mounts = json_object_get(cli_description(definition), "mounts"), *one;
+    struct mu_compose *compose = MU_ARENA_NEW(arena, struct mu_compose);
+    struct mu_app app = {.compose = compose};
     const char *key;
-    const json_t *one;
     size_t i;
-    json_object_foreach (json_object_get(definition, "labels"), key, one) {
-        if (json_is_string(one)) {
-            mu_pairs_add(&app->labels, key, json_string_value(one));
+    app.labels.v =
+        mu_arena_calloc(arena, json_object_size(labels) + 1, sizeof(*app.labels.v));
+    json_object_foreach (labels, key, one) {
+        app.labels.v[app.labels.count++] = (struct mu_pair){
+            mu_arena_strdup(arena, key), mu_arena_strdup(arena, cli_text(labels, key))};
+    }
+    compose->mounts =
+        mu_arena_calloc(arena, json_array_size(mounts) + 1, sizeof(*compose->mounts));
+    json_array_foreach (mounts, i, one) {
+        if (json_object_get(one, "volume") != NULL) {
+            compose->mounts[compose->mount_count++] = (struct mu_compose_mount){
+                .kind = cli_mount_kind(one),
+                .volume = mu_arena_strdup(arena, cli_text(one, "volume"))};
         }
     }
-    json_array_foreach (json_object_get(cli_description(definition), "mounts"), i, one) {
-        mu_auto_free char *volume = mu_xstrdup(cli_text(one, "volume"));
-        const struct mu_compose_mount mount = {
-            .kind = cli_mount_kind(one), .target = volume, .volume = volume};
-        if (volume[0] != '\0') {
-            (void)mu_compose_add_mount(compose, &mount);
-        }
-    }
-    mu_app_set_compose(app, compose);
     return app;
 }
 
@@ -38,15 +43,12 @@ static bool
 pauses_for_job(const struct cli_stack *stack, const json_t *app, const json_t *job)
 {
     const json_t *stored = cli_find(stack->cluster.apps, "id", cli_text(app, "id"));
-    if (cli_integer(stored, "instances") == 0) {
-        return false;
-    }
-    struct mu_app *launched = decode_mounted_files(job);
-    struct mu_app *old = decode_mounted_files(stored), *next = decode_mounted_files(app);
-    bool pauses = plug_launch_changes_files(launched, old, next);
-    mu_app_unref(launched);
-    mu_app_unref(old);
-    mu_app_unref(next);
+    struct mu_arena arena = {0};
+    const struct mu_app launched = decode_mounted_files(&arena, job);
+    const struct mu_app old = decode_mounted_files(&arena, stored);
+    const struct mu_app next = decode_mounted_files(&arena, app);
+    bool pauses = plug_launch_changes_files(&launched, &old, &next);
+    mu_arena_release(&arena);
     return pauses;
 }
 

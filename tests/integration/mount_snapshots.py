@@ -114,7 +114,8 @@ def a_conflict_after_the_upload_fails_the_release():
         before = texts(shop.volume)
         shop.change(version="2", config="2")
         code, said = shop.apply_with((STORE, go_on), (SUBMIT, lambda _: put(shop.volume, {"config": "service"})))
-        check(code == 1 and "'config'" in said and texts(shop.volume) == {**before, "config": "service"}, "no file changes, and no task starts", code, said)
+        shop.has_started("job1 web1 web1")  # web has stopped for the job
+        check(code == 1 and "'config'" in said and {**texts(shop.volume), "starts": before["starts"]} == {**before, "config": "service"}, "no file changes", code, said)
 
 
 def a_new_file_with_its_own_mount_is_there_before_the_mount():

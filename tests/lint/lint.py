@@ -33,7 +33,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/apps/port_check.h", "lib/apps/app_confinement.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
-                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/mounts/writes.h", "lib/apps/applying/owners.h",
+                     "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/mounts/new_files.h", "lib/apps/mounts/writes.h", "lib/apps/applying/owners.h",
                      "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
