@@ -543,7 +543,7 @@ void waiting_put_app(const struct scheduler *s,
     if (put_wait_for_jobs(s, a, out)) {
         return;
     }
-    if (a->def != NULL && a->def->holds_only) {
+    if (goal_only_holds(a)) {
         put_unready_volumes(s, a, now_ms, out);
         return;
     }

@@ -595,7 +595,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
         partners_settle(s, a);
     }
     resize_settle(s, a, &g);
-    bool holds_only = g.def != NULL && g.def->holds_only;
+    bool holds_only = goal_only_holds(a);
     bool is_stop_held = stops_hold(s, a);
     if (!holds_only && !every_host_settle(s, a, &g)) {
         if (is_stop_held) {

@@ -1,6 +1,7 @@
 /* See goals.h. */
 #include "machine/deployments/goals.h"
 
+#include "apps/applying/owners.h"
 #include "base/omap.h"
 #include "containers/images/pins.h"
 #include "domain/app/app.h"
@@ -99,12 +100,20 @@ static void hold_back(const struct sched_app *a, struct goal *out)
     }
 }
 
+bool goal_only_holds(const struct sched_app *a)
+{
+    bool is_new = a->deployment != NULL && a->deployment->changes[a->change].from == NULL;
+    return a->def != NULL &&
+           (a->def->holds_only || (is_new && plug_is_retired_owner(a->def)));
+}
+
 static void find_goal(const struct sched_app *a, struct goal *out)
 {
     *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
     out->count = a->def != NULL ? a->def->instances : 0;
     /* A holder does not wait for its step, because borrowers of earlier steps need it. */
-    if (a->def != NULL && a->def->holds_only) {
+    if (goal_only_holds(a)) {
+        out->count = a->def->holds_only ? out->count : 1;
         return;
     }
     if (before_is_stalled(a) && before_launchable(a, a->def) != a->def) {
@@ -221,7 +230,7 @@ bool goal_has_its_instances(const struct sched_app *a)
 {
     struct goal g;
     goal_of(a, &g);
-    if (a->def != NULL && a->def->holds_only) {
+    if (goal_only_holds(a)) {
         return a->held_version_ms == a->def->version_ms;
     }
     if (a->deployment != NULL && a->deployment->states[a->change].has_quit &&

@@ -33,6 +33,9 @@ struct goal {
     uint32_t canaries;        /* new instances that must run beside the old ones */
 };
 
+/* Does the app want a home, and no task in it? A holder always does. A retired owner
+ * (apps/applying/owners.h) does during the deployment that creates it. */
+bool goal_only_holds(const struct sched_app *a);
 void goal_of(const struct sched_app *a, struct goal *out);
 /* Return true if the current step of the app's deployment has nothing left to do for the
  * app. */

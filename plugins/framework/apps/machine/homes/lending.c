@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "domain/reservation.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/goals.h"
 #include "machine/homes/fit.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
@@ -159,7 +160,7 @@ const struct sched_home *lending_anchor(const struct scheduler *s, const char *l
 void lending_wake(struct scheduler *s, const struct sched_home *h)
 {
     struct sched_app *lender = app_get(s, h->app_id);
-    if (lender != NULL && lender->def != NULL && lender->def->holds_only) {
+    if (lender != NULL && goal_only_holds(lender)) {
         app_mark_dirty(s, lender);
     }
     mu_omap_foreach (e, &s->borrowers) {

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/applying/owners.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
@@ -570,7 +571,7 @@ static enum attempt try_place(struct round *r, size_t offer, size_t candidate)
         if (is_grouped(e->def)) {
             queue_places_changed(r->s, a);
         }
-    } else if (matched && e->def->holds_only) {
+    } else if (matched && (e->def->holds_only || plug_is_retired_owner(e->def))) {
         holders_found(r->s, a, home);
     } else if (matched && e->only_checks_room) {
         moves_found_room(r->s, a);
