@@ -103,10 +103,14 @@ static enum stored_form read_stored_form(struct cmp_choice *c, const struct cmp_
     size_t index;
     const json_t *app, *apps = json_object_get(r.json, "apps");
     enum stored_form form = STORED_NONE;
+    bool has_only_owners = json_array_size(apps) > 0;
     json_array_foreach (apps, index, app) {
         enum stored_form own = form_of(all, app, app);
         form = own > form ? own : form;
+        has_only_owners &= cli_is_volume_owner(app);
     }
+    /* The other form would not find their volumes. */
+    form = has_only_owners ? STORED_PRIVATE : form;
     /* The jobs count only beside apps without addresses. A move that was rolled back
      * leaves them in the new form. */
     for (size_t i = 0; i < all->count && form == STORED_NONE && json_array_size(apps) > 0;

@@ -264,8 +264,9 @@ static int read_stack(struct cli_session *s,
     const json_t *nothing;
     cmp_translate(&world, &request, images != NULL, &result);
     result.stack.scans = local.scans;
-    if (choice.status != CLI_DONE || restarting != NULL) {
-        /* They may be of the wrong form, or the first call has printed them. */
+    if (choice.status != CLI_DONE || restarting != NULL ||
+        request.wishes.withheld != NULL) {
+        /* They may be of the wrong form, or another call prints them. */
         (void)json_object_clear(result.warnings);
     }
     print_warnings(s, result.warnings);

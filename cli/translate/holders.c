@@ -110,9 +110,9 @@ static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *stor
     json_array_foreach (all->cluster->volumes, i, row) {
         if (cli_is(row, "state", "kept") && cli_is(row, "path", store->name)) {
             cmp_warn(all->r, store->at,
-                     "'%s' starts empty, but %s keeps its data from the deleted app %s. "
-                     "'muster volume restore' brings it back.",
-                     store->shown, cli_text(row, "host"), cli_text(row, "app"));
+                     "'%s' starts empty, but %s keeps its deleted data. "
+                     "'muster volume restore %s' brings it back.",
+                     store->shown, cli_text(row, "host"), cli_text(row, "id"));
         }
     }
 }
@@ -698,4 +698,59 @@ void cmp_holders_write(struct cmp_apps *all, json_t *group)
             cmp_json_add(group, "apps", write_lender(all, id));
         }
     }
+}
+
+/* A retired owner (apps/applying/owners.h) that goes to a host where its service fits. */
+static json_t *write_forerunner(struct cmp_apps *all, const struct cmp_app *a)
+{
+    static const char *const needs[] = {"role", "cpus", "mem", "borrows"};
+    json_t *app = write_lender(all, a->id),
+           *container = json_object_get(app, "container");
+    (void)json_object_del(app, "holdsOnly");
+    cmp_json_set(app, "instances", json_integer(0));
+    cmp_json_set(app, "portDefinitions", json_array());
+    cmp_json_set(container, "docker",
+                 json_pack("{ss}", "image", cli_text(a->docker, "image")));
+    for (size_t i = 0; i < MU_COUNT_OF(needs); i++) {
+        /* This fails if the service lacks the field. */
+        (void)json_object_set(app, needs[i], json_object_get(a->json, needs[i]));
+    }
+    return app;
+}
+
+void cmp_holders_isolate(struct cmp_apps *all, json_t *group, json_t *out_withheld)
+{
+    if (!all->is_private) {
+        cmp_error(all->r, NULL,
+                  "Without the private network, only a service's first start creates its "
+                  "volumes. Run 'muster compose up -d' and 'muster compose stop' first.");
+        return;
+    }
+    json_t *owners = json_array();
+    EACH_STORE(store, all)
+    {
+        const struct cmp_app *a = service_with_id(all, store->owner);
+        /* Replicas with a volume each must not begin with different data. */
+        bool is_single = a == NULL || (cmp_replicas(a) <= 1 && !cmp_is_global(a));
+        if (is_single && cli_find(owners, "id", store->owner) == NULL &&
+            (a != NULL || cli_find(json_object_get(group, "apps"), "id", store->owner))) {
+            (void)json_array_append_new(owners, a != NULL
+                                                    ? write_forerunner(all, a)
+                                                    : write_lender(all, store->owner));
+        }
+    }
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        cmp_json_set(out_withheld, a->service->key, json_incref(a->json));
+    }
+    size_t i, k;
+    json_t *app, *volume;
+    json_array_foreach (owners, i, app) {
+        json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"),
+                            k, volume) {
+            /* An empty volume must not become the latest backup. Few have the field. */
+            (void)json_object_del(json_object_get(volume, "persistent"), "backup");
+        }
+    }
+    cmp_json_set(group, "apps", owners);
+    (void)json_object_del(group, "jobs"); /* it may be absent */
 }

@@ -18,6 +18,9 @@ void cmp_holders_plan(struct cmp_apps *all);
 /* Add the holders to the group, and the apps that stay for their volumes. The services
  * must be finished. */
 void cmp_holders_write(struct cmp_apps *all, json_t *group);
+/* Replace the finished services and jobs of the group with apps that only own their
+ * volumes. A later release finds each volume where it would have created it. */
+void cmp_holders_isolate(struct cmp_apps *all, json_t *group, json_t *out_withheld);
 /* Is this a stored app whose service is in no profile of the file? */
 bool cmp_has_left_file(const struct cmp_apps *all, const char *id);
 

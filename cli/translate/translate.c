@@ -293,6 +293,17 @@ static bool name_group(struct cmp_apps *all, const char *name)
     }
 }
 
+/* The stores borrow from `folders`, so this is the last step. */
+static void drop_parts_of_services(struct cli_stack *out)
+{
+    /* These calls fail only for NULL. */
+    (void)json_object_clear(out->secrets);
+    (void)json_object_clear(out->fresh_volumes);
+    (void)json_array_clear(out->folders);
+    (void)json_array_clear(out->repeatable_jobs);
+    json_decref(mu_steal(&out->digests));
+}
+
 static void translate_services(struct cmp_apps *all,
                                const struct cmp_request *request,
                                struct cli_stack *out)
@@ -339,12 +350,21 @@ static void translate_services(struct cmp_apps *all,
         cmp_json_add(out->group, a->is_job ? "jobs" : "apps", a->json);
     }
     cmp_holders_write(all, out->group);
+    bool has_services = request->wishes.withheld == NULL;
+    if (!cmp_has_failed(all->r) && !has_services) {
+        cmp_holders_isolate(all, out->group, request->wishes.withheld);
+    }
     if (!cmp_has_failed(all->r)) {
         cmp_description_write(all, out->group);
-        cmp_backups_write(all, out->group);
+        if (has_services) {
+            cmp_backups_write(all, out->group);
+        }
         cmp_preview_write(all, out->group);
         cmp_provenance_collect(all, &out->provenance);
         cmp_part_cut(all, &request->wishes, out->group, out->inactive);
+    }
+    if (!has_services) {
+        drop_parts_of_services(out);
     }
     for (size_t i = 0; i < all->count; i++) {
         MU_VEC_RELEASE(&all->v[i].ports);

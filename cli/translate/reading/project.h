@@ -35,6 +35,10 @@ struct cmp_wishes {
     const json_t *untouched; /* the keys are ids that stay as they are; may be NULL */
     const char *
         one_off; /* the name of a copy of the first service, which `edit` adds; or NULL */
+    /* If it is not NULL, the result only creates the volumes (cmp_holders_isolate()).
+     * This object gets the definitions of the services and jobs instead, by their names.
+     */
+    json_t *withheld;
     /* Changes the project before its translation. It may be NULL. */
     void (*edit)(void *arg, struct cmp_run *r, const struct cmp_project *project);
     void *arg;
