@@ -14,6 +14,7 @@
 #include "cli/output/service_name.h"
 #include "cli/session.h"
 #include "cli/translate/stores.h"
+#include "cli/volumes/imports.h"
 #include "os/beyond_posix.h"
 
 /* A second container holds the volume, so the files are those after a clean stop. */
@@ -61,9 +62,8 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
             cli_hint(
                 s,
                 "Warning: The volume %s starts without the data of Docker's volume %s on "
-                "this machine. To bring it in, run 'docker compose stop', 'muster "
-                "compose "
-                "stop' and 'muster compose import-data'.",
+                "this machine. To bring it in, run 'docker compose stop' and 'muster "
+                "compose import-data'.",
                 cli_text(fresh, name), name);
         }
     }
@@ -122,8 +122,11 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     if (cli_is(hazard, "kind", "replacedBindMount")) {
         cli_error(s,
                   "Nothing is changed, because a service would start without its data.");
-        cli_hint(s, "To give the new path the data of the old one, add "
-                    "--keep-mount-data. To start empty, add --allow-data-loss.");
+        cli_hint(s, "%s",
+                 stack->one_off != NULL
+                     ? "Run 'muster compose up' first."
+                     : "To give the new path the data of the old one, add "
+                       "--keep-mount-data. To start empty, add --allow-data-loss.");
         return CLI_FAILED;
     }
     if (cli_is(hazard, "kind", "needsDocker")) {
@@ -143,6 +146,43 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     return CLI_FAILED;
 }
 
+/* A volume that cannot be read counts as having data. */
+static bool
+has_service_data(struct cli_session *s, const json_t *rows, const char *volume)
+{
+    size_t i;
+    const json_t *row;
+    bool has = false;
+    json_array_foreach (rows, i, row) {
+        if (!has && cli_is_volume(row, cli_text(row, "app"), volume)) {
+            struct cli_import m = {
+                .volume = {.s = s, .volume = row, .is_optional = true}};
+            has = cli_import_find_data(&m, &has) != CLI_DONE || has;
+            cli_import_release(&m);
+        }
+    }
+    return has;
+}
+
+static void
+find_replaced_data(struct cli_session *s, const struct cli_stack *stack, json_t *hazards)
+{
+    const char *volume;
+    const json_t *path;
+    json_object_foreach (stack->replaced_paths, volume, path) {
+        if (has_service_data(s, stack->cluster.volumes, volume)) {
+            json_t *text = json_sprintf(
+                "%s would get the new directory %s at %s, without the files that "
+                "services have written to %s.",
+                cli_text(path, "service"), cli_text(path, "after"),
+                cli_text(path, "target"), cli_text(path, "before"));
+            (void)json_array_append_new(
+                hazards, json_pack("{ss sb so}", "kind", "replacedBindMount",
+                                   "needsForce", true, "message", text));
+        }
+    }
+}
+
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff,
@@ -154,6 +194,9 @@ int cli_losses_check(struct cli_session *s,
     int status = cli_unguarded_find(s, stack, diff, hazards);
     if (status != CLI_DONE) {
         return status;
+    }
+    if (cli_find(hazards, "kind", "replacedBindMount") == NULL) {
+        find_replaced_data(s, stack, hazards);
     }
     (void)json_array_extend(hazards, json_object_get(job_diff, "hazards"));
     size_t i;

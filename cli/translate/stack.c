@@ -13,6 +13,7 @@ void cli_stack_init(struct cli_stack *stack)
         .holder_hosts = json_object(),
         .temporary_paths = json_object(),
         .unguarded_paths = json_object(),
+        .replaced_paths = json_object(),
         .fresh_volumes = json_object(),
         .ending_defaults = json_object(),
         .corrections = json_array(),
@@ -47,6 +48,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->holder_hosts);
     json_decref(stack->temporary_paths);
     json_decref(stack->unguarded_paths);
+    json_decref(stack->replaced_paths);
     json_decref(stack->fresh_volumes);
     json_decref(stack->ending_defaults);
     json_decref(stack->corrections);

@@ -87,7 +87,10 @@ struct cli_stack {
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
     json_t *unguarded_paths; /* an app's id -> the VOLUMEs that its definition lacks */
-    json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
+    /* The key is a volume with project files, whose path a new one replaces. The value
+     * has `service`, `target`, `before` and `after` (names/moved_paths.h). */
+    json_t *replaced_paths;
+    json_t *fresh_volumes; /* Docker Compose's name of a new volume -> Muster's name */
 
     /* From each message of kept_defaults.h to whether it is about a default. */
     json_t *ending_defaults;

@@ -279,6 +279,13 @@ def a_rename_is_guarded_when_the_target_changes_too():
             p.do(f"{up} {flag}")
             p.shell("db", "test -e /storage/order")
 
+        p.shell("db", "echo 1 >/config/upload")
+        (p.dir / "config").rename(p.dir / "site")
+        write("./storage:/storage", "./site:/config", "./cache:/cache", shipper="./logs:/logs")
+        p.refuses("without the files that services have written to ./config", [(up, None)], flag="--keep-mount-data.*--allow-data-loss")
+        p.do(f"{up} --keep-mount-data")
+        p.shell("db", "test -e /config/upload -a -e /config/rule")
+
 
 def the_bridge_form_does_not_drop_a_volume():
     for who in USERS:

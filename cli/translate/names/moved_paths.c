@@ -346,6 +346,37 @@ warn_of_renamed(const struct move_search *s, const json_t *app, const json_t *mo
     }
 }
 
+/* The leader cannot tell whether a service has written beside the project's files. */
+static void
+note_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    struct cmp_apps *all = s->all;
+    const char *volume = cli_text(mount, "volume");
+    if (cli_mount_kind(mount) != MU_COMPOSE_BOTH || !is_dropped_path(s, mount) ||
+        json_object_get(all->out->replaced_paths, volume) != NULL) {
+        return;
+    }
+    /* A single file is not renamed to a path at another target. */
+    struct move_search own = *s;
+    own.takes_other_targets = !cli_volume_has_one_file(volume);
+    for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        const struct cmp_app *service = a->original != NULL ? a->original : a;
+        bool is_same = cli_is(app, "id", service->id) ||
+                       (all->prunes && is_renamed_to(all, app, service));
+        size_t choices;
+        const struct cmp_node *entry =
+            is_same && !a->is_left_out ? find_replacement(&own, service, mount, &choices)
+                                       : NULL;
+        if (entry != NULL && !cmp_is(entry, "read_only", "true")) {
+            cmp_json_set(all->out->replaced_paths, volume,
+                         json_pack("{ss ss ss ss}", "service", service->service->key,
+                                   "target", cmp_text(entry, "target", ""), "before",
+                                   cli_text(mount, "source"), "after",
+                                   cmp_text(entry, "path_key", "")));
+        }
+    }
+}
+
 void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
 {
     struct cmp_run *r = all->r;
@@ -371,6 +402,9 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
     }
     s.takes_other_targets = true;
     each_stored_path(&s, all->keeps_mount_data ? claim_replaced : refuse_replacing_run);
+    if (!all->keeps_mount_data) {
+        each_stored_path(&s, note_replaced);
+    }
     if (!all->keeps_mount_data && !all->prunes) {
         each_stored_path(&s, warn_of_renamed);
     }

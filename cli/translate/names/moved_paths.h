@@ -8,6 +8,10 @@
  *   only new path of a service that drops only the other one. The service may have been
  *   removed in between, or be renamed at the same time.
  *
+ * Without that flag, the leader refuses a new directory in place of one with only data. A
+ * directory with project files goes to `replaced_paths` of the stack instead, because
+ * only its volume shows whether it has data too.
+ *
  * The key of a path is as in paths.c: ".", "./data", "../data" or "~/data". */
 #ifndef MU_CLI_TRANSLATE_NAMES_MOVED_PATHS_H
 #define MU_CLI_TRANSLATE_NAMES_MOVED_PATHS_H
