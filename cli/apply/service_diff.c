@@ -4,13 +4,15 @@
 #include "base/alloc.h"
 #include "cli/apply/commit.h"
 #include "cli/apply/diff_text.h"
+#include "cli/described.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "definitions/changes/codec_service_summary.h"
 
 struct service_diff {
     struct cli_session *s;
-    const json_t *apps; /* the whole plan of the apps */
+    const json_t *apps;            /* the whole plan of the apps */
+    const json_t *stored, *wanted; /* the definitions of a Compose project's apps */
     bool is_brief;
     bool has_changed_service; /* or job */
     bool has_asked_git;
@@ -28,11 +30,20 @@ static bool is_row_unchanged(const json_t *row)
     return cli_is(row, "action", "none") || cli_is(row, "action", "unlisted");
 }
 
+/* The app has only kept the volumes of this service, as after an import. */
+static bool becomes_service(const struct service_diff *d, const json_t *row)
+{
+    const char *id = cli_text(row, "id");
+    return cli_is_volume_owner(cli_find(d->stored, "id", id)) &&
+           cli_is_service(cli_find(d->wanted, "id", id));
+}
+
 /* `compose up` ends with a table of the services, which also says what it has started. */
 static bool is_left_to_summary(const struct service_diff *d, const json_t *row)
 {
     return d->s->is_brief && json_array_size(json_object_get(row, "notes")) == 0 &&
-           (cli_is(row, "action", "create") || cli_is(row, "action", "redeploy"));
+           (cli_is(row, "action", "create") || cli_is(row, "action", "redeploy") ||
+            becomes_service(d, row));
 }
 
 static bool is_volume_owner_row(const json_t *row)
@@ -88,10 +99,19 @@ static void say_keys(const struct service_diff *d, const json_t *row)
     }
 }
 
+/* The user has never written the name of a holder. */
+static const char *name_of_row(const struct service_diff *d, const json_t *row)
+{
+    const char *id = cli_text(row, "id");
+    return json_is_true(json_object_get(cli_find(d->wanted, "id", id), "holdsOnly"))
+               ? "shared volumes"
+               : cli_service_name(d->s, id);
+}
+
 /* `effect` ends the first line. */
 static void say_update(struct service_diff *d, const json_t *row, const char *effect)
 {
-    const char *name = cli_service_name(d->s, cli_text(row, "id"));
+    const char *name = name_of_row(d, row);
     const json_t *keys = keys_of_row(row), *first = json_array_get(keys, 0);
     bool is_built = cli_find(keys, "member", "build") != NULL;
     if (is_built && !d->has_asked_git) {
@@ -112,15 +132,14 @@ static void say_update(struct service_diff *d, const json_t *row, const char *ef
 static void say_app_change(struct service_diff *d, const json_t *app)
 {
     struct cli_session *s = d->s;
-    const char *name = cli_service_name(s, cli_text(app, "id"));
+    const char *name = name_of_row(d, app);
     size_t restarts = json_array_size(json_object_get(app, "replaces"));
     mu_auto_free char *effect = restarts > 0
                                     ? mu_xasprintf(" (restarts %zu instance%s)", restarts,
                                                    restarts > 1 ? "s" : "")
                                     : mu_xstrdup(" (no restart)");
     if (cli_is(app, "action", "create")) {
-        cli_say(s, "%s: new %s", name,
-                is_volume_owner_row(app) ? "owner of shared volumes" : "service");
+        cli_say(s, "%s: new %s", name, is_volume_owner_row(app) ? "volumes" : "service");
         say_keys(d, app);
     } else if (cli_is(app, "action", "delete")) {
         cli_say(s, "%s: remove", name);
@@ -211,7 +230,11 @@ static void say_what_runs(const struct service_diff *d)
 
 void cli_service_diff_print(const struct cli_applying *a, bool is_brief)
 {
-    struct service_diff d = {.s = a->s, .apps = a->diff, .is_brief = is_brief};
+    struct service_diff d = {.s = a->s,
+                             .apps = a->diff,
+                             .stored = a->sources.stack.cluster.apps,
+                             .wanted = json_object_get(a->sources.stack.group, "apps"),
+                             .is_brief = is_brief};
     d.has_changed_service = has_changed_service(json_object_get(a->diff, "apps")) ||
                             has_changed_service(json_object_get(a->job_diff, "jobs"));
     say_job_changes(&d, json_object_get(a->job_diff, "jobs"));

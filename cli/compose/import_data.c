@@ -6,6 +6,8 @@
 #include <sys/utsname.h>
 
 #include "base/alloc.h"
+#include "cli/apply/apply.h"
+#include "cli/compose/images.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/definition.h"
@@ -13,10 +15,13 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/builder.h"
+#include "cli/images/images.h"
 #include "cli/output/amounts.h"
+#include "cli/translate/stack.h"
 #include "cli/translate/stores.h"
 #include "cli/volumes/imports.h"
 #include "cli/volumes/selection.h"
+#include "cli/volumes/titles.h"
 #include "kit/texts.h"
 #include "os/beyond_posix.h"
 
@@ -33,6 +38,8 @@ struct data_import {
     struct verb *v;
     const char *project; /* in Docker Compose */
     json_t *containers, *group, *volumes;
+    json_t *withheld; /* see struct cmp_wishes. NULL: the project is deployed */
+    struct cli_stack local;
     MU_VEC(struct data_target) targets;
     bool is_incomplete;
 };
@@ -144,11 +151,16 @@ static int check_containers_are_stopped(const struct data_import *d)
 
 /* ---- which mount belongs to which volume ---- */
 
-/* The deployed app, or the member `run` of the job. The caller owns it. NULL: neither. */
+/* The app, or the member `run` of the job. The caller owns it. NULL: neither. */
 static json_t *read_service(const struct data_import *d, const char *service)
 {
     const char *id = cli_text(json_object_get(d->v->outline, "ids"), service);
-    json_t *app = cli_find(json_object_get(d->group, "apps"), "id", id);
+    json_t *app = json_object_get(d->withheld, service);
+    if (app != NULL) {
+        json_t *run = json_object_get(app, "run");
+        return json_incref(run != NULL ? run : app);
+    }
+    app = cli_find(json_object_get(d->group, "apps"), "id", id);
     if (app != NULL || id[0] == '\0') {
         return json_incref(app);
     }
@@ -185,11 +197,6 @@ static bool keeps_data_in(const json_t *service, const char *volume)
            cli_volume_kind(service, volume) != MU_COMPOSE_FILES;
 }
 
-static const char *name_of_row(const json_t *row)
-{
-    return cli_text(row, json_object_get(row, "name") != NULL ? "name" : "path");
-}
-
 /* Returns NULL if the volume does not exist. `place` is the name of an anonymous one. */
 static struct data_target *find_target(struct data_import *d,
                                        const json_t *service,
@@ -218,7 +225,8 @@ static struct data_target *find_target(struct data_import *d,
         .import = {.volume = {.s = d->v->s, .volume = found, .must_be_idle = true},
                    .name = cli_volume_row_kind(found) == MU_COMPOSE_ANONYMOUS
                                ? place
-                               : name_of_row(found)},
+                               : cli_volume_name(found),
+                   .folder = cli_find(d->local.folders, "volume", name)},
         .is_replicated = count > 1};
     MU_VEC_PUSH(&d->targets, t);
     return &d->targets.v[d->targets.count - 1];
@@ -322,7 +330,7 @@ static void report_unmatched_volumes(struct data_import *d)
             kind != MU_COMPOSE_PIN && !is_row_matched(d, row)) {
             cli_hint(d->v->s,
                      "Note: %s gets no data, because no old container mounts it.",
-                     name_of_row(row));
+                     cli_volume_name(row));
         }
     }
 }
@@ -373,21 +381,48 @@ static int match_mounts(struct data_import *d)
     return status;
 }
 
-static int read_deployed_project(struct data_import *d)
+/* A service that starts on empty volumes may initialize a database, or send mail. */
+static int create_volumes(struct data_import *d)
 {
     struct verb *v = d->v;
+    struct cli_applied applied = {0};
+    const struct cli_screen out = v->s->out;
+    v->wishes.withheld = d->withheld = json_object();
+    v->wishes.edit = verb_edit_builds;
+    v->wishes.arg = v;
+    v->s->is_brief = !v->s->is_verbose;
+    v->s->has_more_steps = true;
+    v->s->out = v->s->err;
+    int status = cli_apply_and_tell(v->s, &applied);
+    v->s->out = out;
+    v->wishes.withheld = NULL;
+    cli_applied_release(&applied);
+    return status;
+}
+
+static int prepare_project(struct data_import *d)
+{
+    struct verb *v = d->v;
+    size_t i;
+    const json_t *row;
     json_auto_t *apps = NULL;
     int status = verb_read_apps(v, &apps);
-    if (status == CLI_DONE && json_array_size(apps) == 0) {
-        cli_error(v->s, "The project %s is not deployed, so it has no volumes to fill.",
-                  v->group + 1);
-        cli_hint(v->s, "Run 'muster compose up -d' and 'muster compose stop' first.");
-        return CLI_NOT_FOUND;
+    bool is_deployed = false;
+    json_array_foreach (apps, i, row) {
+        is_deployed |= cli_row_is_service(row);
+    }
+    if (status == CLI_DONE && !is_deployed) {
+        status = create_volumes(d);
     }
     mu_auto_free char *group = cli_encode(v->group);
     mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=%s", group);
     status = status != CLI_DONE ? status : verb_read_definitions(v, &d->group);
-    return status != CLI_DONE ? status : cli_get(v->s, path, &d->volumes);
+    status = status != CLI_DONE ? status : cli_get(v->s, path, &d->volumes);
+    struct cli_images blobs = {0};
+    v->wishes.skips_images = true;
+    status = status != CLI_DONE ? status : verb_translate(v, &blobs, false, &d->local);
+    cli_images_release(&blobs);
+    return status;
 }
 
 /* ---- the import ---- */
@@ -401,15 +436,22 @@ static int check_target(struct data_import *d, struct cli_import *m)
     if (m->volume.is_in_use) {
         cli_hint(s, "Run 'muster compose stop' first.");
     } else if (status == CLI_DONE && has_data && !verb_has(d->v, VERB_REPLACE_DATA)) {
-        cli_error(s,
-                  "%s already has data in the cluster. To replace that data, add "
-                  "--replace. Its host then retains it.",
-                  m->name);
+        cli_error(
+            s,
+            "%s already has data in the cluster. --replace puts the old server's data "
+            "in its place, so all that the cluster's services have written is gone "
+            "from the volume. The host retains the replaced data for a while.",
+            m->name);
         return CLI_CONFLICT;
     } else if (status == CLI_DONE && has_data && not_kept[0] != '\0') {
         cli_error(s, "The import would destroy the data that %s has in the cluster. %s",
                   m->name, not_kept);
         return CLI_CONFLICT;
+    } else if (status == CLI_DONE && has_data) {
+        cli_hint(s,
+                 "Warning: This replaces the data of %s in the cluster, with all that "
+                 "its services have written there since an earlier import.",
+                 m->name);
     }
     return status != CLI_DONE ? status : cli_import_list(m);
 }
@@ -462,7 +504,7 @@ static int run_import(struct data_import *d)
     struct cli_session *s = d->v->s;
     int status = inspect_containers(d);
     status = status != CLI_DONE ? status : check_engine_is_local(s);
-    status = status != CLI_DONE ? status : read_deployed_project(d);
+    status = status != CLI_DONE ? status : prepare_project(d);
     status = status != CLI_DONE ? status : match_mounts(d);
     status = status != CLI_DONE ? status : check_and_upload(d);
     for (size_t i = 0; status == CLI_DONE && i < d->targets.count; i++) {
@@ -473,7 +515,7 @@ static int run_import(struct data_import *d)
         return CLI_FAILED;
     }
     if (status == CLI_DONE) {
-        cli_say(s, "Start the project with 'muster compose start'.");
+        cli_say(s, "Start the project with 'muster compose up -d'.");
     }
     return status;
 }
@@ -494,5 +536,7 @@ int verb_import_data(struct verb *v)
     json_decref(d.containers);
     json_decref(d.group);
     json_decref(d.volumes);
+    json_decref(d.withheld);
+    cli_stack_release(&d.local);
     return status;
 }

@@ -283,13 +283,13 @@ const struct cli_command cli_area_compose[] = {
      .summary = "copy the project's data from Docker Compose into the cluster",
      .text = "Run it as root on the old server. It copies named volumes, anonymous "
              "volumes and writable relative bind mounts with their owners, verifies the "
-             "copy, and never changes the source. The project must be deployed and "
-             "stopped in the cluster.\n\n"
+             "copy, and never changes the source. If the project is not deployed, it "
+             "creates the volumes and starts nothing. Otherwise stop the project in the "
+             "cluster first.\n\n"
              "  docker compose stop\n"
-             "  muster compose up -d && muster compose stop\n"
-             "  sudo -E muster compose import-data --replace\n"
-             "  muster compose start",
-     .options = CLI_OPTIONS(VERB_REPLACE_DATA, VERB_OLD_PROJECT),
+             "  sudo -E muster compose import-data\n"
+             "  muster compose up -d",
+     .options = CLI_OPTIONS(VERB_REPLACE_DATA, VERB_OLD_PROJECT, CLI_NETWORK),
      VERB},
     {.name = "compose pull",
      .arguments = "[SERVICE...]",

@@ -87,15 +87,19 @@ static const char *path_in_repository(const char *folder)
     return NULL;
 }
 
-static struct vf_entry committed_entry(const struct vf_entry *e, const char *path)
+bool cli_committed_has_repository(const struct cli_end *checkout)
+{
+    return path_in_repository(checkout->folder) != NULL;
+}
+
+struct vf_entry cli_committed_entry(const struct vf_entry *e, const char *path)
 {
     struct vf_entry line = {.kind = e->kind,
                             .path = path,
                             .uid = e->uid,
                             .gid = e->gid,
                             .mode = (e->mode & S_IXUSR) != 0 ? 0755 : 0644,
-                            .offset = e->mode & S_IXUSR,
-                            .is_tracked = true};
+                            .offset = e->mode & S_IXUSR};
     vf_set_hash(line.hash, e->hash);
     vf_set_hash(line.was, e->hash);
     return line;
@@ -115,7 +119,9 @@ static int list_export(struct cli_end *scratch,
         const char *path = i > 0 ? look.path + strlen(start) + 1 : "";
         one.count = 0;
         if (i > 0 && cli_end_ask(scratch, &look, &one) == CLI_DONE) {
-            MU_VEC_PUSH(out, committed_entry(one.v, cli_end_join(checkout, "", path)));
+            MU_VEC_PUSH(out,
+                        cli_committed_entry(one.v, cli_end_join(checkout, "", path)));
+            out->v[out->count - 1].is_tracked = true;
         }
         if (all.v[i].kind == VF_DIRECTORY) {
             mu_auto_free char *real = mu_xasprintf("%s/%s", checkout->folder, path);

@@ -15,4 +15,8 @@ int cli_committed_list(struct cli_end *checkout,
                        const char *name,
                        struct cli_entries *out);
 
+bool cli_committed_has_repository(const struct cli_end *checkout);
+/* The entry of the record for a response to VF_STAT. It has no marks. */
+struct vf_entry cli_committed_entry(const struct vf_entry *e, const char *path);
+
 #endif

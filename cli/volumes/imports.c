@@ -13,6 +13,7 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "cli/volumes/committed.h"
+#include "cli/volumes/scan.h"
 
 /* The agent must hash the files of one request within a minute. */
 enum { HASHED_FILES_MAX = 256, HASHED_BYTES_MAX = 256 << 20 };
@@ -105,6 +106,7 @@ list_directory(struct cli_import *m, struct cli_import_source *source, const cha
 static int list_base(struct cli_import *m, struct cli_import_source *source)
 {
     size_t first = m->base.count;
+    source->is_in_repository = cli_committed_has_repository(&source->end);
     int status = cli_committed_list(&source->end, source->all.v->path, &m->base);
     for (size_t i = first; i < m->base.count; i++) {
         m->base.v[i].path = path_in_volume(source, m->base.v[i].path);
@@ -142,6 +144,7 @@ int cli_import_list(struct cli_import *m)
     for (size_t i = 0; status == CLI_DONE && i < m->sources.count; i++) {
         status = list_source(m, &m->sources.v[i]);
     }
+    cli_entries_sort(&m->base);
     return status;
 }
 
@@ -192,6 +195,42 @@ static int upload_source(struct cli_import *m, struct cli_import_source *source)
     return status != CLI_DONE ? status : cli_end_flush(&m->volume);
 }
 
+/* A writable mount inside a listed path has the service's files. A list that names the
+ * whole volume tells no code from data, so a deploy must not get to delete those. */
+static bool is_listed_path(const json_t *folder, const char *path)
+{
+    mu_auto_free char *above = mu_xstrdup(path);
+    for (char *end = above + strlen(above); end != NULL; end = strrchr(above, '/')) {
+        *end = '\0';
+        if (json_object_get(json_object_get(folder, "listed"), above) != NULL) {
+            return !cli_scan_skips(folder, path);
+        }
+        if (json_object_get(json_object_get(folder, "writable"), above) != NULL) {
+            return false;
+        }
+    }
+    return false;
+}
+
+/* Record a dependency as a deploy from the source would. That needs git. */
+static void note_listed(struct cli_import *m,
+                        struct cli_import_source *source,
+                        const struct vf_entry *e)
+{
+    const char *path = path_in_volume(source, e->path);
+    if (!source->is_in_repository || !is_listed_path(m->folder, path)) {
+        return;
+    }
+    struct vf_entry *tracked = cli_entries_find(&m->base, path);
+    if (tracked != NULL) {
+        tracked->is_listed = true;
+        return;
+    }
+    struct vf_entry line = cli_committed_entry(e, path);
+    line.is_listed = line.is_extra = true;
+    MU_VEC_PUSH(&m->listed, line);
+}
+
 /* Send the queued VF_STAT orders of both ends, and compare the answers. */
 static int compare_hashes(struct cli_import *m, struct cli_import_source *source)
 {
@@ -207,6 +246,7 @@ static int compare_hashes(struct cli_import *m, struct cli_import_source *source
                       here.v[i].path, source->end.folder);
             status = CLI_CONFLICT;
         }
+        note_listed(m, source, &here.v[i]);
     }
     MU_VEC_RELEASE(&here);
     MU_VEC_RELEASE(&there);
@@ -240,16 +280,19 @@ verify_source(struct cli_import *m, struct cli_import_source *source, int64_t *i
 static int write_base(struct cli_import *m)
 {
     MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
-    cli_entries_sort(&m->base);
+    cli_entries_sort(&m->listed);
     for (size_t i = 0; i < m->base.count; i++) {
         vf_encode(&m->base.v[i], &bytes);
+    }
+    for (size_t i = 0; i < m->listed.count; i++) {
+        vf_encode(&m->listed.v[i], &bytes);
     }
     const struct vf_entry file = {.kind = VF_FILE,
                                   .mode = 0600,
                                   .uid = -1,
                                   .gid = -1,
                                   .path = cli_end_join(&m->volume, m->part, CLI_SENT)};
-    if (m->base.count > 0) {
+    if (bytes.len > 0) {
         (void)cli_end_write(&m->volume, file, &bytes); /* the end keeps a failure */
     }
     return cli_end_flush(&m->volume);
@@ -331,5 +374,6 @@ void cli_import_release(struct cli_import *m)
     }
     MU_VEC_RELEASE(&m->sources);
     MU_VEC_RELEASE(&m->base);
+    MU_VEC_RELEASE(&m->listed);
     cli_end_release(&m->volume);
 }

@@ -16,19 +16,23 @@ struct cli_import_source {
     bool is_bind;      /* it may be in a git checkout */
     /* The rest belongs to imports.c. */
     struct cli_end end;
+    bool is_in_repository;
     struct cli_entries all; /* the source first, and each directory before its entries */
 };
 
 /* The caller sets the members up to `sources`, and zeroes the others. */
 struct cli_import {
     struct cli_end volume;
-    const char *name; /* for messages */
+    const char *name;     /* for messages */
+    const json_t *folder; /* of "folders" in cli/translate/stack.h, or NULL */
     MU_VEC(struct cli_import_source) sources;
     size_t file_count;
     int64_t bytes;
     /* The rest belongs to imports.c. */
-    struct cli_entries base; /* the next record (folders.h) */
-    const char *part;        /* NULL: the volume has none of this import */
+    /* The next record (folders.h): git's files, and the others that `sendIgnored` lists.
+     */
+    struct cli_entries base, listed;
+    const char *part; /* NULL: the volume has none of this import */
     struct cli_status_line progress;
     int64_t sent_bytes;
 };
