@@ -111,6 +111,27 @@ static void say_how_to_stop(const struct volume_copy *c)
     }
 }
 
+/* Beside a file, a download has only its log, whose name extends that of the file. */
+static int find_logs(struct volume_copy *c)
+{
+    struct cli_entries beside = {0};
+    const char *slash = strrchr(c->source, '/');
+    mu_auto_free char *above =
+        mu_xstrndup(c->source, slash != NULL ? slash - c->source : 0);
+    int status = cli_end_list(c->from, above, &beside);
+    for (size_t i = 0; i < beside.count; i++) {
+        const struct vf_entry *e = &beside.v[i];
+        if (e->kind == VF_FILE && strcmp(e->path, c->source) > 0 &&
+            strncmp(e->path, c->source, strlen(c->source)) == 0) {
+            cli_hint(c->s, "Note: The log '%s' is copied too. Keep it beside the file.",
+                     e->path);
+            MU_VEC_PUSH(&c->all, *e);
+        }
+    }
+    MU_VEC_RELEASE(&beside);
+    return status;
+}
+
 static int find_files(struct volume_copy *c)
 {
     const struct vf_entry top = {.kind = VF_STAT, .path = c->source, .size = 1};
@@ -132,13 +153,17 @@ static int find_files(struct volume_copy *c)
         const char *slash = strrchr(c->source, '/');
         c->target = slash != NULL ? slash + 1 : c->source;
     }
-    return status;
+    bool may_have_log =
+        status == CLI_DONE && c->from->download != NULL && c->all.v->kind == VF_FILE;
+    return may_have_log ? find_logs(c) : status;
 }
 
 static const char *target_of(struct volume_copy *c, const struct vf_entry *e)
 {
     const char *rest = e->path + strnlen(e->path, strlen(c->source));
-    return cli_end_join(c->to, c->target, rest + (*rest == '/'));
+    return c->all.v->kind == VF_DIRECTORY
+               ? cli_end_join(c->to, c->target, rest + (*rest == '/'))
+               : mu_arena_printf(&c->to->arena, "%s%s", c->target, rest);
 }
 
 static int finish_copy(struct volume_copy *c, size_t first)

@@ -756,8 +756,8 @@ static int download(struct step *s)
     return rc < 0 ? rc : report_dump(s, wanted);
 }
 
-/* Restore only the order's `path`, which is VOLUME[/PATH]. BK_EXTRACTED stands for the
- * volume. */
+/* Restore only the order's `path`, which is VOLUME[/PATH], and its log. BK_EXTRACTED
+ * stands for the volume. */
 static int extract(struct step *s)
 {
     const char *path = plug_get_text(s->order, ORDER.path);
@@ -774,6 +774,12 @@ static int extract(struct step *s)
     mu_auto_free char *stage = mu_xasprintf("%s/stage", s->r.dir),
                       *folder = mu_xasprintf("%s/volumes", stage);
     json_auto_t *options = json_pack("[o]", include_option("volumes", path));
+    /* A database file lacks the latest commits without its log. */
+    static const char *const logs[] = {"-wal", "-journal", ".wal"};
+    for (size_t i = 0; strcmp(volume, path) != 0 && i < MU_COUNT_OF(logs); i++) {
+        mu_auto_free char *log = mu_xasprintf("%s%s", path, logs[i]);
+        (void)json_array_append_new(options, include_option("volumes", log));
+    }
     /* The size is not known, and only the run with a cache stops before the disk is full.
      */
     int rc = repository_run_cached(
