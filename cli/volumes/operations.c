@@ -262,6 +262,7 @@ static int run_orders(struct cli_session *s,
         cli_error(s, "These volumes move one after the other, so leave out --detach.");
         return CLI_USAGE;
     }
+    cli_orders_warn_of_dropped(s, selection->rows, orders);
     struct cli_status_line line;
     json_auto_t *all = json_array();
     int status = CLI_DONE;
@@ -406,7 +407,7 @@ int cli_volume_operate(struct cli_session *s)
         is_project_with_volumes(json_object_get(list, "volumes"), app)) {
         return back_up_project(s, json_object_get(list, "volumes"), app, order);
     }
-    CLI_AUTO_SELECTION selection = {0};
+    CLI_AUTO_SELECTION selection = {.rows = json_object_get(list, "volumes")};
     json_auto_t *orders = json_array();
     /* The leader itself adds the holders to the backup of a service. */
     if (instance == NULL &&
