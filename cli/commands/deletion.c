@@ -13,6 +13,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "cli/volumes/titles.h"
 #include "kit/texts.h"
 
 struct facts {
@@ -40,7 +41,7 @@ static const char *format_time(int64_t seconds, char out[CLI_AMOUNT_TEXT])
 }
 
 /* Returns whether the data is kept. */
-static bool tell_volume(struct cli_session *s, const char *id, const json_t *row)
+static bool tell_volume(struct cli_session *s, const json_t *row)
 {
     char time[CLI_AMOUNT_TEXT];
     int64_t seconds = cli_integer(row, "keptSeconds");
@@ -52,7 +53,8 @@ static bool tell_volume(struct cli_session *s, const char *id, const json_t *row
             ? mu_xasprintf("Its data is destroyed at once. %s", cli_text(row, "notKept"))
             : mu_xstrdup("Its host is unreachable, so it is unknown whether its data "
                          "will be kept.");
-    cli_hint(s, "%s has the volume '%s' on %s. %s", id, cli_text(row, "path"),
+    mu_auto_free char *scope = cli_volume_scope(row);
+    cli_hint(s, "%s has the volume '%s' on %s. %s", scope, cli_volume_name(row),
              cli_text(row, "host"), fate);
     return seconds > 0;
 }
@@ -77,7 +79,7 @@ static int tell_persistent(struct facts *f, const char *id)
         /* Leave out data that is no longer the app's. */
         if (json_object_get(row, "keptUntil") == NULL &&
             !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown")) {
-            is_kept = tell_volume(f->s, id, row) || is_kept;
+            is_kept = tell_volume(f->s, row) || is_kept;
             f->has_any = true;
         }
     }

@@ -22,6 +22,7 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
+#include "cli/volumes/titles.h"
 #include "system/clock.h"
 
 enum {
@@ -350,7 +351,8 @@ static bool say_losses(struct cli_session *s, const char *id, bool is_removal)
         size_t i;
         json_t *volume;
         json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
-            const char *app = cli_text(volume, "app"), *path = cli_text(volume, "path");
+            mu_auto_free char *app = cli_volume_scope(volume);
+            const char *path = cli_volume_name(volume);
             if (!cli_is(volume, "node", id) || app[0] == '\0') {
                 continue;
             }

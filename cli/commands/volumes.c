@@ -288,7 +288,8 @@ static int find(struct cli_session *s, bool by_app, json_t **out)
         cli_error(s, "There is no volume '%s'%s.", word,
                   by_app ? ", and no kept volume of such an app" : "");
         cli_hint(s, "'muster volume list' shows all volumes.%s",
-                 by_app ? " Deploy a deleted project before you restore it." : "");
+                 by_app ? " Deploy a deleted project before you restore it."
+                        : " Give the id of the copy that you mean.");
         hint_away(s, answer);
         json_decref(found);
         status = CLI_NOT_FOUND;
@@ -376,7 +377,9 @@ static void tell_restore(struct cli_session *s, const json_t *row, const json_t 
         mu_auto_free char *start = start_command_of(s, app);
         cli_hint(s, "The data can expire until that instance starts: %s", start);
     } else {
-        cli_hint(s, "To see what it waits for: muster app why %s", app);
+        mu_auto_free char *scope = cli_volume_scope(row);
+        cli_hint(s, "To see what it waits for: muster app why %s",
+                 cli_is(row, "app", app) ? scope : app);
     }
 }
 
@@ -444,7 +447,8 @@ int cli_volume_restore(struct cli_session *s)
             status = restore_kept(s, rows, responses);
         }
         if (status != CLI_DONE && json_object_size(groups) > 1) {
-            cli_hint(s, "Not restored: the volumes of %s.", owner);
+            mu_auto_free char *scope = cli_volume_scope(json_array_get(rows, 0));
+            cli_hint(s, "Not restored: the volumes of %s.", scope);
             hint_restore_command(s, json_array_get(rows, 0), owner);
         }
     }

@@ -11,6 +11,7 @@
 #include "cli/compose/images.h"
 #include "cli/compose/run_secrets.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/pulls.h"
@@ -221,6 +222,19 @@ static int run_awaited_jobs(struct verb *v, const json_t *awaited)
     return status;
 }
 
+/* `place` is VOLUME[/PATH]. */
+static const char *path_in_file(struct verb *v, const json_t *run, const char *place)
+{
+    const char *volume = mu_arena_memdup(&v->texts.arena, place, strcspn(place, "/"));
+    const char *rest = place + strlen(volume);
+    const json_t *mount =
+        cli_find(json_object_get(cli_description(run), "mounts"), "volume", volume);
+    bool is_whole = strcmp(rest, "/.") == 0 || cli_volume_has_one_file(volume);
+    return mu_arena_printf(&v->texts.arena, "%s%s",
+                           mount != NULL ? cli_text(mount, "source") : volume,
+                           is_whole ? "" : rest);
+}
+
 /* `run -v ./backup:/b` is the usual way to get a dump out of a volume. */
 static void warn_of_one_way_mount(struct verb *v, const json_t *run, const char *flag)
 {
@@ -247,8 +261,8 @@ static void warn_of_one_way_mount(struct verb *v, const json_t *run, const char 
                  "Write to standard output, as in 'run -T ... > FILE', or fetch it "
                  "afterwards:",
                  source, target);
-        cli_hint(v->s, "  muster volume copy %s:%s NEW_PATH", cli_text(loan, "app"),
-                 strcmp(place + strlen(volume), "/.") == 0 ? volume : place);
+        cli_hint(v->s, "  muster volume copy %s:%s NEW_PATH", v->group + 1,
+                 path_in_file(v, run, place));
     }
 }
 

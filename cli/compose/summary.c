@@ -13,6 +13,7 @@
 #include "cli/fields.h"
 #include "cli/logs/writers.h"
 #include "cli/volumes/selection.h"
+#include "cli/volumes/titles.h"
 
 struct up_summary {
     struct verb *v;
@@ -133,10 +134,9 @@ static void add_data_places(struct up_summary *u, const json_t *app, bool is_new
     const json_t *row;
     json_auto_t *places = json_object();
     json_array_foreach (u->volumes, i, row) {
-        const char *path = cli_text(row, "path"), *name = cli_text(row, "name");
         if (cli_volume_is_of_instance(row) && uses_volume_row(app, row) &&
             cli_volume_row_kind(row) != MU_COMPOSE_PIN) {
-            (void)json_object_set_new(places, name[0] != '\0' ? name : path, json_true());
+            (void)json_object_set_new(places, cli_volume_name(row), json_true());
             u->has_new_relative_path |=
                 is_new && plug_compose_is_bind(cli_volume_row_kind(row));
         }

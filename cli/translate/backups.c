@@ -188,9 +188,10 @@ static bool cover_loan(struct cmp_apps *all,
         if (json_object_get(cli_find(all->cluster->apps, "id", store->owner), "backup") ==
             NULL) {
             cmp_note(all,
-                     json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
-                                  "its volumes, which %s all services that use them.",
-                                  store->owner, store->shown, a->service->key,
+                     json_sprintf("The backup of '%s' also covers '%s' and the volumes "
+                                  "that are shared with it, and %s all services that use "
+                                  "them.",
+                                  a->service->key, store->shown,
                                   cli_is(wanted, "method", "stop") ? "stops"
                                                                    : "briefly freezes"));
         }

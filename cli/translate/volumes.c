@@ -391,9 +391,9 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
     if (!exists && cmp_is(entry, "of", a->name)) {
         cmp_detail(
             all,
-            json_sprintf("%s of '%s' becomes the persistent volume %s%s. %sIf it holds "
+            json_sprintf("%s of '%s' becomes a persistent volume%s. %sIf it holds "
                          "nothing to keep, write 'x-muster: {mounts: {%s: temporary}}'.",
-                         target, a->service->key, name,
+                         target, a->service->key,
                          cmp_is(entry, "of_image", "true")
                              ? ", because the image declares a VOLUME"
                              : "",

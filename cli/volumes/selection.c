@@ -26,7 +26,7 @@ const char *cli_selection_name_in_file(const struct cli_selection *selection,
     const json_t *row;
     json_array_foreach (selection->rows, i, row) {
         if (cli_is(row, "app", owner) && cli_is(row, "path", volume) &&
-            json_object_get(row, "name") != NULL) {
+            json_object_get(row, "name") != NULL && cli_text(row, "name")[0] != '/') {
             return cli_text(row, "name");
         }
     }
@@ -135,6 +135,26 @@ offer_volume(struct cli_selection *selection, const char *owner, const char *vol
     }
 }
 
+/* Many services have an anonymous volume at /data, so such a name needs its service. */
+static void resolve_target(struct cli_selection *selection)
+{
+    size_t i;
+    const json_t *row, *best = NULL;
+    json_array_foreach (selection->rows, i, row) {
+        const char *name = cli_text(row, "name");
+        if (name[0] == '/' && cli_is(row, "app", selection->id) &&
+            cli_is_below(selection->path, name) &&
+            strlen(name) > strlen(cli_text(best, "name"))) {
+            best = row;
+        }
+    }
+    if (best != NULL) {
+        mu_auto_free char *before = selection->path;
+        selection->path = mu_xasprintf("%s%s", cli_text(best, "path"),
+                                       before + strlen(cli_text(best, "name")));
+    }
+}
+
 static void narrow_selection(struct cli_selection *selection, const char *path)
 {
     size_t i, len = strlen(path);
@@ -142,6 +162,7 @@ static void narrow_selection(struct cli_selection *selection, const char *path)
         len--;
     }
     selection->path = mu_xstrndup(path, len);
+    resolve_target(selection);
     const char *owner, *volume;
     json_t *volumes, *value;
     json_auto_t *all = selection->owners;

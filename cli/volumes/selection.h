@@ -1,7 +1,8 @@
 /* Finds the persistent volumes that an argument of `muster volume` means.
  *
  * The argument is a project or a service, which ":NAME" can narrow to one volume. NAME is
- * the volume's key or relative path in the Compose file, or a path inside it. A Compose
+ * the volume's key or relative path in the Compose file, the target of a service's
+ * anonymous volume, or a path inside one of those. A Compose
  * service also means the volumes that it borrows, because its user has not chosen their
  * owner. The selection follows the definitions, so it includes volumes whose host is
  * lost. */

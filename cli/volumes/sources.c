@@ -101,7 +101,9 @@ saved_name(const struct cli_sources *sources, const json_t *row, const char *vol
     const char *present =
         cli_selection_name_in_file(sources->selection, cli_text(row, "app"), volume);
     const char *recorded = cli_text(json_object_get(row, "sources"), volume);
-    return strcmp(present, volume) == 0 && recorded[0] != '\0' ? recorded : present;
+    /* The target of an anonymous volume says nothing about other services. */
+    bool is_name = recorded[0] != '\0' && recorded[0] != '/';
+    return strcmp(present, volume) == 0 && is_name ? recorded : present;
 }
 
 static bool owns_volume(const json_t *app, const char *volume)

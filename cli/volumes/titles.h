@@ -7,8 +7,8 @@
 
 struct cli_session;
 
-/* For a row of GET /muster/volumes: its key or path in the Compose file, or else its
- * `path`. */
+/* For a row of GET /muster/volumes: its key, path or target in the Compose file, or else
+ * its `path`. */
 const char *cli_volume_name(const json_t *row);
 
 /* The caller frees the results of these. */

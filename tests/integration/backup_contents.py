@@ -21,7 +21,7 @@ MOUNTS = [
     ("/db/out/dump", "db:/db", SAVED, SAVED, None),
     ("/db/out/beside", None, SAVED, LEFT, "db"),
     ("/db/f", None, SAVED, LEFT, "db"),
-    ("/unnamed/f", "/unnamed", SAVED, LEFT, "at-app-unnamed"),
+    ("/unnamed/f", "/unnamed", SAVED, LEFT, "/unnamed"),
     ("/sub/f", {"type": "volume", "source": "parts", "target": "/sub", "volume": {"subpath": "one"}}, SAVED, LEFT, "parts"),
     ("/new-folder/f", "./new-folder:/new-folder", SAVED, LEFT, "dir-new-folder"),
     ("/folder/f", "./folder:/folder", SAVED, SAVED, None),

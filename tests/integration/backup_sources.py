@@ -152,10 +152,13 @@ def commands_take_and_show_the_names_of_the_file():
     (here / "site/index").write_text("code")
     (here / "site.conf").write_text("first")
     (here / "note").write_text("note")
-    shop.up(app={**APP, "volumes": ["./docs/site:/srv/site", "./docs/site.conf:/etc/site.conf", "uploads:/srv/site/up", "rows:/rows:ro"]})
+    shop.up(app={**APP, "volumes": ["./docs/site:/srv/site", "./docs/site.conf:/etc/site.conf", "uploads:/srv/site/up", "rows:/rows:ro", "/cache"]})
     shop.compose("stop")
     listed = muster(HOST, "volume", "list", "docs")
     check("./docs/site " in listed and "docs/volumes" not in listed and "current data" in listed, "the list has the names, and marks the current data", listed)
+    check(" /cache " in listed, "an anonymous volume has the name of its target", listed)
+    for name in "app.db", "app.db-wal", "app.db2":
+        muster(HOST, "volume", "copy", here / "note", f"docs/app:/cache/{name}")
     shop.compose("cp", here / "note", "app:/srv/site/up")
     shop.compose("cp", here / "note", "app:./docs/site/by-name")
     shop.compose("cp", here / "note", "app:/etc/site.conf")
@@ -171,9 +174,16 @@ def commands_take_and_show_the_names_of_the_file():
     shop.compose("cp", here / "site/index", "app:/srv/site/deep/note")
     muster(HOST, "volume", "copy", "--backup=latest", "docs:./docs/site/deep/note", here / "saved")
     check([(path.name, path.read_text()) for path in (here / "saved").iterdir()] == [("note", "note")], "one file comes from the backup")
+    muster(HOST, "volume", "copy", "--backup=latest", "docs/app:/cache/app.db", here / "db")
+    check(sorted(path.name for path in (here / "db").iterdir()) == ["app.db", "app.db-wal"], "a database comes with its log")
     muster(HOST, "volume", "copy", "--backup=latest", "docs:uploads/absent", here / "none", code=1)
     wait(lambda: not [path for path in cluster.files_below(HOST.dir) if "volume-work" in path.parts], "the host keeps no files of a download")
     check("a part of the volume" in muster(HOST, "volume", "restore", "docs:./docs/site/deep", "--backup=latest", code=2), "a restore replaces no more than it was given")
+    said = shop.compose("run", "--rm", "-v", "./docs/out:/out", "app", "true")
+    check("volume copy docs:./docs/out " in said, "the hint of a run has the name of the file", said)
+    shop.compose("up", "--wait")
+    check("Nothing mounts docs:./docs/out" in shop.compose("restore", "--backup=latest"), "the volume of a run blocks no restore")
+    wait(lambda: [v for v in HOST.get("/muster/volumes?app=/docs")["volumes"] if v["state"] == "kept" and "docs-out" in v["path"]], "the host retains that volume")
 
 
 def main():

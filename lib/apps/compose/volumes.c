@@ -90,6 +90,23 @@ struct plug_volume_meaning plug_volume_meaning(const struct mu_app *app,
     return plug_sized_volume_meaning(app, volume, own != NULL ? own->size_milli : 0);
 }
 
+char *plug_volume_name(const struct mu_app *app, const char *volume)
+{
+    const struct plug_volume_meaning meaning = plug_volume_meaning(app, volume);
+    if (meaning.source != NULL && meaning.kind != MU_COMPOSE_PIN) {
+        return mu_xstrndup(meaning.source, meaning.source_len);
+    }
+    const struct mu_compose *c = app != NULL ? app->compose : NULL;
+    for (size_t i = 0; c != NULL && i < c->mount_count; i++) {
+        const struct mu_compose_mount *m = &c->mounts[i];
+        if (m->kind == MU_COMPOSE_ANONYMOUS && m->volume != NULL &&
+            strcmp(m->volume, volume) == 0) {
+            return mu_xstrdup(m->target);
+        }
+    }
+    return mu_xstrdup(volume);
+}
+
 const char *plug_volume_path(const struct mu_app *app, const char *volume)
 {
     /* A path is the end of its label, so it has a NUL. */

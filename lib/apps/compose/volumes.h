@@ -23,6 +23,10 @@ struct plug_volume_meaning plug_sized_volume_meaning(const struct mu_app *app,
                                                      const char *volume,
                                                      int64_t size_milli);
 
+/* What messages call the volume: its key or relative path in the file, the target of an
+ * anonymous volume, or else `volume`. `app` may be NULL. The caller frees the result. */
+char *plug_volume_name(const struct mu_app *app, const char *volume);
+
 /* The relative path whose files or data the volume has, or NULL. It points into the app.
  */
 const char *plug_volume_path(const struct mu_app *app, const char *volume);

@@ -177,10 +177,12 @@ bool prj_name_retention(const struct prj *p,
     struct plug_retention retention;
     char until[MU_TIME_TEXT];
     const char *path = bind_mount_of(j, h, volume);
+    const struct prj_app *owner = prj_survey_app(&j->survey, h->app_id);
+    mu_auto_free char *written =
+        plug_volume_name(owner != NULL ? owner->now : NULL, volume->container_path);
     mu_auto_free char *name =
         path != NULL ? mu_xasprintf("the bind mount %s", path)
-                     : mu_xasprintf("the volume %s of %s", volume->container_path,
-                                    owner_name(j, h));
+                     : mu_xasprintf("the volume %s of %s", written, owner_name(j, h));
     plug_retention_of(p->from.core, h->agent_id, h->host, &retention);
     if (!retention.is_known || retention.ms == 0) {
         prj_plan_warn(plan, mu_xasprintf("%s may not keep the data of %s. %s", h->host,

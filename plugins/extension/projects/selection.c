@@ -149,18 +149,18 @@ why_volume_stays(const struct division *d, const char *name, const char *host)
         return mu_xasprintf("%s keeps its place on %s for the next 'up'.",
                             plug_app_name(d->app), host);
     }
+    mu_auto_free char *written = plug_volume_name(d->app, name);
     if (plug_compose_is_bind(kind)) {
-        const char *path = plug_volume_path(d->app, name);
         return mu_xasprintf("The bind mount %s keeps its data on %s for the next 'up'.",
-                            path != NULL ? path : name, host);
+                            written, host);
     }
     if (!plug_is_listed(&d->s->order->volumes, name)) {
         return mu_xasprintf("The volume %s stays, because no selected service mounts it.",
-                            name);
+                            written);
     }
     if (is_volume_used(d, name)) {
         return mu_xasprintf(
-            "The volume %s stays, because another service or job uses it.", name);
+            "The volume %s stays, because another service or job uses it.", written);
     }
     return NULL;
 }

@@ -34,7 +34,7 @@ static void wipe(struct mst *m,
                 m, x, 409,
                 "The instance also has the volume '%s'. To delete all its volumes, "
                 "name the instance: %s",
-                all->v[i].path, v->home_id);
+                all->v[i].name != NULL ? all->v[i].name : all->v[i].path, v->home_id);
             return;
         }
     }

@@ -6,6 +6,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_of_task.h"
+#include "apps/compose/volumes.h"
 #include "apps/home_keys.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
@@ -32,8 +33,8 @@ static struct mst_volume *add(struct mst_inventory *all, const char *id, const c
 
 static void release(struct mst_volume *v)
 {
-    char *texts[] = {v->id,      v->app_id,  v->path,    v->agent_id, v->host,
-                     v->task_id, v->home_id, v->from_id, v->role,     v->disk_root};
+    char *texts[] = {v->id,      v->app_id,  v->path, v->agent_id,  v->host, v->task_id,
+                     v->home_id, v->from_id, v->role, v->disk_root, v->name};
     for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
         free(texts[i]);
     }
@@ -82,6 +83,7 @@ static void on_home(void *arg, const void *row)
         v->host = plug_strdup(h->host);
         v->task_id = v->state != MST_DROPPED ? plug_strdup(h->task_id) : NULL;
         v->home_id = plug_strdup(h->id);
+        v->name = plug_volume_name(app, v->path);
         v->from_id =
             h->is_given_up ? NULL : plug_strdup(mu_pairs_get(h->restore, v->path));
         v->is_used = h->task_id != NULL;

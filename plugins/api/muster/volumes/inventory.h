@@ -26,6 +26,7 @@ struct mst_volume { /* owns its strings; NULL: it has none */
     enum mst_volume_state state;
     char *id, *app_id, *path, *agent_id, *host, *task_id;
     char *home_id;
+    char *name;    /* for messages; only before MST_KEPT */
     char *from_id; /* MST_RESTORING: the kept volume */
     char *role;    /* MST_UNKNOWN, MST_OTHER: with the details */
     char *disk_root;

@@ -165,11 +165,9 @@ static void write_facts_of_app(void *arg, const void *row)
     if (n->is_idle && app->instances == 0) {
         mu_jw_kv_bool(n->w, "current", true);
     }
-    const struct plug_volume_meaning meaning = plug_volume_meaning(app, n->path);
-    mu_auto_free char *name =
-        meaning.source != NULL ? plug_copy(meaning.source, meaning.source_len) : NULL;
-    n->kind = meaning.kind;
-    if (name != NULL && meaning.kind != MU_COMPOSE_PIN && strcmp(name, n->path) != 0) {
+    n->kind = plug_volume_meaning(app, n->path).kind;
+    mu_auto_free char *name = plug_volume_name(app, n->path);
+    if (strcmp(name, n->path) != 0) {
         mu_jw_kv_string(n->w, "name", name);
     }
 }

@@ -5,18 +5,10 @@
 #include "apps/compose/volumes.h"
 #include "kit/alloc.h"
 
-static char *written_name(const struct mu_app *app, const char *volume)
-{
-    const struct plug_volume_meaning meaning = plug_volume_meaning(app, volume);
-    return meaning.source != NULL && meaning.kind != MU_COMPOSE_PIN
-               ? plug_copy(meaning.source, meaning.source_len)
-               : mu_xstrdup(volume);
-}
-
 char *bk_name_of_volume(const struct bk_env *env, const char *app_id, const char *volume)
 {
     struct mu_app *app = bk_app(env, app_id);
-    char *name = written_name(app, volume);
+    char *name = plug_volume_name(app, volume);
     mu_app_unref(app);
     return name;
 }
@@ -26,7 +18,7 @@ static void collect_names(const struct mu_app *app, json_t *names)
     for (size_t i = 0; i < app->disk_count; i++) {
         const char *volume = app->disks[i].container_path;
         if (!plug_volume_is_pin(app, volume)) {
-            mu_auto_free char *name = written_name(app, volume);
+            mu_auto_free char *name = plug_volume_name(app, volume);
             json_object_set_new(names, volume, bk_string(name));
         }
     }

@@ -727,7 +727,7 @@ export interface Volume {
   current?: boolean; // The volume is `idle` because its app is stopped. It has the data with which the app starts again.
   onlyVolumes?: boolean; // The app is no service, and only owns volumes.
   path: string; // The volume's `containerPath`.
-  name?: string; // Its key or relative path in the Compose file, if that differs from `path`.
+  name?: string; // Its key or relative path in the Compose file, or the target of an anonymous volume, if that differs from `path`.
   kind?: "volume" | "anonymous" | "data" | "files" | "both" | "hostPath" | "pin" | "external" | "temporary"; // What the volume stands for in a Compose file, as in `compose.mounts` of a definition.
   size: number; // Reserved size in bytes.
   node: string; // Agent ID.

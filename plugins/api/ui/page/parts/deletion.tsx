@@ -14,7 +14,7 @@ function Affected({ volumes, externals, dependents }: Consequences) {
         <ul className="affected" aria-label="Data" tabIndex={0}>
           {volumes.map((v) => (
             <li key={`${v.node} ${v.id}`}>
-              <b>{v.app}</b> has the volume <b>{v.path}</b> on <b>{v.host}</b>.
+              <b>{v.app}</b> has the volume <b>{v.name ?? v.path}</b> on <b>{v.host}</b>.
               <div className={v.keptSeconds ? "why" : "problem"}>{fateOf(v)}</div>
             </li>
           ))}

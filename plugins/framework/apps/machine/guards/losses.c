@@ -76,10 +76,11 @@ static void add_unmounted_volume(struct proposal *p,
                                  const struct scheduler_change *c,
                                  const struct plug_mount *m)
 {
+    mu_auto_free char *name = plug_volume_name(c->from, m->source);
     mu_auto_free char *text = mu_xasprintf(
         "%s no longer gets the volume %s at %s. The data stays until 'muster volume "
         "delete', and 'muster volume copy' can bring it into another volume.",
-        plug_app_name(c->from), m->source, m->target);
+        plug_app_name(c->from), name, m->target);
     /* A user who removes a mount from the file means that. But the bridge form drops
      * volumes that the file still names. */
     bool leaves_form = plug_has_private_form(c->from) && !plug_has_private_form(c->to);
