@@ -1,5 +1,6 @@
 """Commands and restores find each volume of a Compose project by its name in the file, whichever app owns it. Run under with-dockerd."""
 import json
+import os
 import sys
 
 import cluster
@@ -179,7 +180,7 @@ def commands_take_and_show_the_names_of_the_file():
     muster(HOST, "volume", "copy", "--backup=latest", "docs:uploads/absent", here / "none", code=1)
     wait(lambda: not [path for path in cluster.files_below(HOST.dir) if "volume-work" in path.parts], "the host keeps no files of a download")
     check("a part of the volume" in muster(HOST, "volume", "restore", "docs:./docs/site/deep", "--backup=latest", code=2), "a restore replaces no more than it was given")
-    said = shop.compose("run", "--rm", "-v", "./docs/out:/out", "app", "true")
+    said = shop.compose("run", "--rm", "-v", f"./{os.path.relpath(here)}/out:/out", "app", "true")
     check("volume copy docs:./docs/out " in said, "the hint of a run has the name of the file", said)
     shop.compose("up", "--wait")
     check("Nothing mounts docs:./docs/out" in shop.compose("restore", "--backup=latest"), "the volume of a run blocks no restore")

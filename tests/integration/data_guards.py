@@ -279,7 +279,7 @@ def a_rename_is_guarded_when_the_target_changes_too():
             p.do(f"{up} {flag}")
             p.shell("db", "test -e /storage/order")
 
-        p.shell("db", "echo 1 >/config/upload")
+        p.shell("db", "cp /config/rule /config/upload")
         (p.dir / "config").rename(p.dir / "site")
         write("./storage:/storage", "./site:/config", "./cache:/cache", shipper="./logs:/logs")
         p.refuses("without the files that services have written to ./config", [(up, None)], flag="--keep-mount-data.*--allow-data-loss")
