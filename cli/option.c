@@ -273,6 +273,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_REPLACE_CONTENT] =
         {"replace", 0, NULL, CLI_NOTHING,
          "Delete all files in the volume that are not part of the copy."},
+    [CLI_REPLACED_FILES] = {"replaced", 0, NULL, CLI_NOTHING,
+                            "Copy the service's files that 'up --overwrite' has replaced "
+                            "in the last three days."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT, "Replace this lost master."},
     [CLI_ALERT_KIND] = {"kind", 0, "KIND", CLI_TEXT,
                         "The type of receiver: webhook, slack, discord, ntfy, mail, "

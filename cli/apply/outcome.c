@@ -233,7 +233,8 @@ int cli_outcome_await(struct cli_applying *a)
     json_auto_t *deployments = cli_outcome_deployments(answer);
     bool has_failed = cli_outcome_report_failed(a, answer);
     /* Without its files the deployment fails too, so the command still follows it. */
-    int placed = cli_snapshots_confirm(s, a->snapshots);
+    int placed = cli_snapshots_confirm(s, json_object_get(a->sources.stack.group, "apps"),
+                                       a->snapshots);
     if (placed == CLI_INTERRUPTED || placed == CLI_UNREACHABLE) {
         cli_hint(s, "Stopped waiting. The leader continues the release.");
         return placed;

@@ -160,7 +160,8 @@ const struct cli_command cli_area_data[] = {
              "  muster volume copy --replace ./pgdata shop/db:data\n"
              "  muster volume copy shop:./uploads/2027 ./saved\n"
              "  muster volume copy --backup=latest shop:./uploads/logo.png ./saved",
-     .options = CLI_OPTIONS(CLI_REPLACE_CONTENT, CLI_ON_NODE, CLI_FROM_BACKUP),
+     .options = CLI_OPTIONS(
+         CLI_REPLACE_CONTENT, CLI_ON_NODE, CLI_FROM_BACKUP, CLI_REPLACED_FILES),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,

@@ -19,8 +19,8 @@ enum { NAMED_IGNORED_MAX = 5 };
 #define LABEL_REPAIRS "MUSTER_COMPOSE_REPAIRS_"
 
 #define IMPORT_ADVICE                                                                    \
-    "To move data in, run 'docker compose stop', 'muster compose stop' and 'muster "     \
-    "compose import-data' on the old server."
+    "To move data in, run 'docker compose stop' and 'muster compose import-data' on "    \
+    "the old server."
 
 static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
 {

@@ -276,6 +276,7 @@ static int open_ends(struct volume_copy *c, const json_t *rows)
     } else {
         status = choose_volume(c, rows, remote, &inner);
     }
+    c->remote.shelved = cli_has(&c->s->args, CLI_REPLACED_FILES) ? "replaced=1" : NULL;
     /* A copy out is allowed while the volume is used, so it only warns. */
     c->remote.must_be_idle = true;
     c->remote.only_warns = !is_in;
@@ -304,6 +305,12 @@ int cli_volume_copy(struct cli_session *s)
         cli_error(
             s,
             "--backup copies from a backup to a local directory, and takes no --node.");
+        return CLI_USAGE;
+    }
+    if (cli_has(&s->args, CLI_REPLACED_FILES) &&
+        (is_in || cli_has(&s->args, CLI_FROM_BACKUP))) {
+        cli_error(s, "--replaced copies from a volume to a local directory, and takes no "
+                     "--backup.");
         return CLI_USAGE;
     }
     json_auto_t *answer = NULL;

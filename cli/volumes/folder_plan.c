@@ -409,10 +409,9 @@ static void write_next(struct cli_folder_plan *p)
     for (size_t i = 0; i < p->merge.listed.count; i++) {
         (void)json_array_append_new(listed, json_string(p->merge.listed.v[i]));
     }
-    json_auto_t *about =
+    p->about =
         json_pack("{s:O*, s:o, s:b}", "labels", json_object_get(p->folder, "labels"),
                   "listed", listed, "readOnly", is_read_only_folder(p));
-    p->about = json_dumps(about, JSON_COMPACT | JSON_SORT_KEYS);
 }
 
 int cli_folder_plan_make(struct cli_folder_plan *p)
@@ -454,6 +453,15 @@ int cli_folder_plan_make(struct cli_folder_plan *p)
     return CLI_DONE;
 }
 
+char *cli_folder_plan_about(const struct cli_folder_plan *p, bool is_direct)
+{
+    json_auto_t *about = json_copy(p->about);
+    if (is_direct) {
+        (void)json_object_set_new(about, "direct", json_true());
+    }
+    return json_dumps(about, JSON_COMPACT | JSON_SORT_KEYS);
+}
+
 void cli_folder_plan_release(struct cli_folder_plan *p)
 {
     merge_release(&p->merge);
@@ -465,6 +473,6 @@ void cli_folder_plan_release(struct cli_folder_plan *p)
     MU_VEC_RELEASE(&p->leftovers);
     MU_VEC_RELEASE(&p->moves);
     MU_VEC_RELEASE(&p->next);
-    free(p->about);
+    json_decref(p->about);
     mu_buf_release(&p->record);
 }

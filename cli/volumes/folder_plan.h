@@ -24,14 +24,16 @@ struct cli_folder_plan {
     struct cli_entries leftovers; /* those of them that the user may expect to go */
     struct merge_entries moves;   /* see apps/mounts/moves.h */
     struct merge_entries next;    /* the next manifest (apps/mounts/manifest.h) */
-    char *about;                  /* its JSON text */
-    const char *missing;          /* a listed path that this checkout lacks, or NULL */
-    bool lacks_git;               /* a change without git, after a deploy with it */
+    json_t *about;
+    const char *missing; /* a listed path that this checkout lacks, or NULL */
+    bool lacks_git;      /* a change without git, after a deploy with it */
 };
 
 /* Returns an exit status, which is CLI_DONE in spite of conflicts. The caller releases
  * the plan in any case. */
 int cli_folder_plan_make(struct cli_folder_plan *p);
+/* The JSON text of the next manifest. The caller frees it. */
+char *cli_folder_plan_about(const struct cli_folder_plan *p, bool is_direct);
 void cli_folder_plan_release(struct cli_folder_plan *p);
 
 #endif

@@ -83,8 +83,11 @@ static void give_top(struct folder_sync *y)
 
 /* Do what the agent's merge would do. The manifest first names both versions of each
  * file, so that a later deploy can tell an interrupted one from the service's work. */
-static int upload_directly(struct folder_sync *y, const struct mu_buf *manifest)
+static int upload_directly(struct folder_sync *y)
 {
+    MU_AUTO_BUF(manifest, VF_ANSWER_MAX);
+    mu_auto_free char *about = cli_folder_plan_about(&y->plan, true);
+    manifest_encode(&y->plan.next, about, &manifest);
     MU_AUTO_BUF(announced, VF_ANSWER_MAX);
     struct merge_entries orders = {0};
     manifest_encode_announced(&y->plan.next, &y->plan.sent, &announced);
@@ -95,14 +98,15 @@ static int upload_directly(struct folder_sync *y, const struct mu_buf *manifest)
         status = cli_end_copy(&y->scan->end, orders.v[i].path, &y->remote, orders.v[i]);
     }
     MU_VEC_RELEASE(&orders);
-    return status != CLI_DONE ? status : write_record(y, manifest);
+    return status != CLI_DONE ? status : write_record(y, &manifest);
 }
 
 static int carry_out_plan(struct folder_sync *y)
 {
     struct cli_folder_plan *p = &y->plan;
     MU_AUTO_BUF(manifest, VF_ANSWER_MAX);
-    manifest_encode(&p->next, p->about, &manifest);
+    mu_auto_free char *about = cli_folder_plan_about(p, false);
+    manifest_encode(&p->next, about, &manifest);
     if (p->moves.count == 0 && manifest.len == p->record.len &&
         memcmp(mu_buf_str(&manifest), mu_buf_str(&p->record), manifest.len) == 0) {
         return CLI_DONE;
@@ -122,7 +126,7 @@ static int carry_out_plan(struct folder_sync *y)
         return status;
     }
     if (!is_stored) {
-        return upload_directly(y, &manifest);
+        return upload_directly(y);
     }
     (void)json_array_append_new(y->sent, json_pack("{s:O, s:O}", "folder", y->folder,
                                                    "volume", y->remote.volume));

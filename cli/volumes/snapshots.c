@@ -125,7 +125,8 @@ static int upload_snapshot(struct cli_folder_plan *p, int64_t number)
     if (status == CLI_DONE) {
         MU_AUTO_BUF(manifest, VF_ANSWER_MAX);
         struct vf_entry pack = shelved_file(PLUG_UPLOAD_PACK);
-        manifest_encode_snapshot(&p->next, p->about, &manifest);
+        mu_auto_free char *about = cli_folder_plan_about(p, false);
+        manifest_encode_snapshot(&p->next, about, &manifest);
         (void)cli_end_append(&to, &u.piece,
                              &u.unsent); /* an end keeps its first failure */
         pack.target = u.piece.path;
@@ -182,12 +183,11 @@ static const char *why_not_kept(const struct cli_reply *r)
 static int do_without_snapshot(const struct cli_folder_plan *p, const struct cli_reply *r)
 {
     const char *name = cli_text(p->folder, "source");
-    if (p->moves.count == 0) {
+    /* There is no earlier version to lose. */
+    if (p->moves.count == 0 || p->merge.is_new) {
         return CLI_DONE;
     }
-    if (p->merge.is_new) {
-        /* There is no earlier version to lose. */
-    } else if (keeps_no_files(r) || cli_skips_guard(&p->s->args, GUARD_FILE_ROLLBACK)) {
+    if (keeps_no_files(r) || cli_skips_guard(&p->s->args, GUARD_FILE_ROLLBACK)) {
         cli_hint(p->s,
                  "Warning: The running services see the new files of %s at once, and a "
                  "rollback will not restore the old ones. %s",
@@ -199,11 +199,7 @@ static int do_without_snapshot(const struct cli_folder_plan *p, const struct cli
                        "back for these files.");
         return CLI_FAILED;
     }
-    /* Otherwise the agent would merge the old snapshot again. */
-    struct cli_reply forgotten;
-    int status = ask_folders(p->s, "forget", p->remote->volume, NULL, &forgotten);
-    cli_reply_release(&forgotten);
-    return status;
+    return CLI_DONE;
 }
 
 int cli_snapshot_send(struct cli_folder_plan *p, bool *out_is_stored)
@@ -243,8 +239,29 @@ static void name_left_files(struct cli_session *s, const struct cli_reply *r)
     }
 }
 
-static int
-confirm_placed(struct cli_session *s, const json_t *folder, const json_t *volume)
+/* Whether the volume lacks files that one of these apps names. */
+static bool
+lacks_files_of(const json_t *apps, const json_t *folder, const json_t *response)
+{
+    size_t i;
+    const char *label;
+    const json_t *app, *hash, *labels = json_object_get(response, "labels");
+    bool lacks = false;
+    json_object_foreach (json_object_get(folder, "labels"), label, hash) {
+        json_array_foreach (apps, i, app) {
+            lacks |= json_equal(json_object_get(json_object_get(app, "labels"), label),
+                                hash) &&
+                     plug_names_files(json_string_value(hash)) &&
+                     !json_equal(json_object_get(labels, label), hash);
+        }
+    }
+    return lacks;
+}
+
+static int confirm_placed(struct cli_session *s,
+                          const json_t *apps,
+                          const json_t *folder,
+                          const json_t *volume)
 {
     struct cli_reply r;
     int status = ask_to_follow(s, volume, &r);
@@ -264,8 +281,15 @@ confirm_placed(struct cli_session *s, const json_t *folder, const json_t *volume
         /* cli_ask() has printed the error. */
     } else if (!cli_reply_is_good(&r)) {
         status = report_refusal(s, folder, volume, &r);
-    } else if (!cli_is(r.json, "state", "matches") ||
-               (is_ours && cli_integer(r.json, "left_count") > 0)) {
+    } else if (json_is_true(json_object_get(r.json, "awaits_migration"))) {
+        /* A launch that cannot get the files fails the release. */
+    } else if (lacks_files_of(apps, folder, r.json)) {
+        cli_error(s,
+                  "%s has other files, because a service that shares it was rolled back "
+                  "or deployed later. Deploy all services that mount it.",
+                  cli_text(folder, "source"));
+        status = CLI_FAILED;
+    } else if (is_ours && cli_integer(r.json, "left_count") > 0) {
         cli_error(s,
                   "Not all files of %s are in place, because the volume has changed "
                   "during the deploy. Deploy again.",
@@ -277,12 +301,12 @@ confirm_placed(struct cli_session *s, const json_t *folder, const json_t *volume
     return status;
 }
 
-int cli_snapshots_confirm(struct cli_session *s, const json_t *sent)
+int cli_snapshots_confirm(struct cli_session *s, const json_t *apps, const json_t *sent)
 {
     int status = CLI_DONE;
     for (size_t i = 0; status == CLI_DONE && i < json_array_size(sent); i++) {
         const json_t *one = json_array_get(sent, i);
-        status = confirm_placed(s, json_object_get(one, "folder"),
+        status = confirm_placed(s, apps, json_object_get(one, "folder"),
                                 json_object_get(one, "volume"));
     }
     return status;

@@ -16,8 +16,9 @@ struct cli_session;
  * one, *out_is_stored becomes false, and the caller must change the volume itself. */
 int cli_snapshot_send(struct cli_folder_plan *p, bool *out_is_stored);
 /* After the commit, have the files put in place, unless they must wait for a migration.
- * `sent` is a list of {"folder", "volume"}, or NULL. Returns an exit status. */
-int cli_snapshots_confirm(struct cli_session *s, const json_t *sent);
+ * `apps` are the released ones. `sent` is a list of {"folder", "volume"}, or NULL.
+ * Returns an exit status. */
+int cli_snapshots_confirm(struct cli_session *s, const json_t *apps, const json_t *sent);
 /* After a failure, wait until the folders match the stored definitions, and say which
  * files they have. */
 void cli_snapshots_report(struct cli_session *s, const json_t *folders);

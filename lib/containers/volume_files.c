@@ -136,6 +136,7 @@ struct vf_place {
     int top, dir;
     int parts; /* the directory of the parts: `top`, except in vf_run_prepared() */
     bool skips_syncs;
+    int64_t hole_bytes_max; /* of a file that is hashed; 0: no limit */
     /* The first walked_len bytes of `walked` are the path of `dir`, with a final slash.
      * With a length of 0, the next walk starts at `top`. */
     const char *walked;
@@ -285,6 +286,10 @@ static int vf_hash_file(const struct vf_place *p,
     mu_auto_free char *block = mu_xalloc(HASH_BLOCK);
     ssize_t len = 0;
     *out = VF_FILE;
+    if (fd >= 0 && p->hole_bytes_max > 0 &&
+        st.st_size - st.st_blocks * 512 > p->hole_bytes_max) {
+        return -EFBIG;
+    }
     io_entry->is_open = fd >= 0 && os_has_writer(fd);
     io_entry->is_text = true;
     for (bool is_first = true; fd >= 0 && (len = read(fd, block, HASH_BLOCK)) > 0;
@@ -407,7 +412,10 @@ static int vf_check_was(const struct vf_place *p, const struct vf_entry *order)
         return 0;
     }
     int rc = vf_look(p, p->dir, p->name, true, target, &now);
-    return rc == 0 && strcmp(now.hash, order->was) != 0 ? -ESTALE : rc;
+    /* A database's newest rows can be in its log alone. */
+    bool is_in_use =
+        p->parts != p->top && now.is_open && !order->is_open && !order->is_in_place;
+    return rc == 0 && (is_in_use || strcmp(now.hash, order->was) != 0) ? -ESTALE : rc;
 }
 
 static int vf_write_piece(const struct vf_place *p, const struct vf_entry *e)
@@ -592,6 +600,7 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
                                                  : vf_walk(p, order->path, makes);
     if (order->kind == VF_STAT) {
         struct vf_entry e = {.kind = VF_OTHER};
+        p->hole_bytes_max = order->offset;
         vf_set_hash(e.hash, rc == -ENOTDIR ? VF_BLOCKED : VF_ABSENT);
         rc = rc == 0 ? vf_look(p, p->dir, p->name, order->size == 0, target, &e) : rc;
         e.path = order->path;

@@ -34,7 +34,7 @@ enum vf_kind {
     VF_OWNER_LOST = 'o',
     /* Only orders. */
     VF_LIST = 'L',
-    VF_STAT = 's',
+    VF_STAT = 's', /* with `offset`, it fails for a file with more bytes of holes */
     VF_READ = 'r',
     VF_PIECE = 'p',
     VF_REMOVE = 'x',
@@ -100,9 +100,10 @@ MU_NODISCARD int vf_run(const char *directory,
                         struct mu_error *err);
 
 /* Carry out orders for many files at once. The part of each file lies in the open
- * directory `parts`, and already has its owner and mode. A failed order does not stop the
- * others: out_results[i] gets 0 or an error for vf_reason(). Without `syncs`, the caller
- * must sync the file system afterwards. */
+ * directory `parts`, and already has its owner and mode. A file that is open for writing
+ * stays, unless its order has `is_open` or `is_in_place`. A failed order does not stop
+ * the others: out_results[i] gets 0 or an error for vf_reason(). Without `syncs`, the
+ * caller must sync the file system afterwards. */
 MU_NODISCARD int vf_run_prepared(const char *directory,
                                  int parts,
                                  const struct vf_entry *orders,

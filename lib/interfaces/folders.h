@@ -31,10 +31,15 @@
     "\"$MUSTER_URL/muster/client?machine=$(uname -m)\" && chmod +x muster"
 
 /* A path without files has the hash 0, and asks nothing of its volume. */
+static inline bool plug_names_files(const char *hash)
+{
+    return hash != NULL && hash[strspn(hash, "0")] != '\0';
+}
+
 static inline bool plug_is_files_label(const struct mu_pair *label)
 {
     return strncmp(label->key, PLUG_LABEL_FILES, strlen(PLUG_LABEL_FILES)) == 0 &&
-           label->value != NULL && label->value[strspn(label->value, "0")] != '\0';
+           plug_names_files(label->value);
 }
 
 /* `failure` says why the task must not start. NULL: it may. */

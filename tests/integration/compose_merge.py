@@ -130,6 +130,8 @@ def a_conflict_and_a_hand_edit_can_be_resolved():
         r.refuses("my settings", flags="--overwrite=./app/index")
         r.finish(r.start("apply", "-f", "compose.yaml", "--overwrite=./app/my settings"), 0)
         has(texts(r.volume), {"my settings": "merged", "index": "by hand", "upload": "visitor"}, "only the named file is replaced")
+        r.run("volume copy --replaced shop:./app overwritten", 0)
+        has(texts(r.dir / "overwritten"), {"my settings": "service"}, "the host retains the service's version")
         for path in "./app/upload", "./ap", "''":
             r.overwrite(path, "names no file", code=1)
         put(r.volume, {"my settings": "service"})
@@ -230,6 +232,31 @@ def a_run_sends_its_own_untracked_files():
         has(texts(directory(c, "dir-app")), {"index": "1"}, "a run adds no local file to a service's directory")
 
 
+def services_that_disagree_are_no_success():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(**{name: service("./app:/app") for name in ("web", "worker")})
+        for version in "12":
+            r.write("app/index", version)
+            r.up()
+        r.run("app rollback shop/worker", 0)
+        r.run("compose up -d web", 1, "Deploy all services")
+        r.up()
+        has(texts(directory(c, "dir-")), {"index": "2"}, "the advice works")
+
+
+def a_host_without_snapshots_gets_its_files_from_the_cli():
+    with Cluster(flags=["--no-folders"]) as c:
+        r = Site(c, {"app/index": "1", "app/gone": "1"})
+        r.up()
+        put(r.volume, {"upload": "visitor"})
+        r.git("rm", "-f", "app/gone")
+        r.write("app/index", "2")
+        r.up("a rollback will not restore")
+        has(texts(r.volume), {"index": "2", "upload": "visitor"}, "the merge is the same")
+        r.run("compose diff", 0)
+
+
 def a_directory_gets_its_owner():
     def owners():
         return r.run("compose exec db stat -c %u:%g /dumps /site/cache /site /rows", 0).split()
@@ -257,4 +284,5 @@ def a_directory_gets_its_owner():
 if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
-                 redis_keeps_its_keys, a_run_sends_its_own_untracked_files, a_directory_gets_its_owner)
+                 redis_keeps_its_keys, a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
+                 a_host_without_snapshots_gets_its_files_from_the_cli, a_directory_gets_its_owner)

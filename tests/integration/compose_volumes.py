@@ -269,8 +269,7 @@ def a_directory_of_data_gets_only_tracked_files():
         for name in "db/local.db", "conf/upload", "site/extra/upload":
             p.put(name, "\0")
         said, names = changed()
-        check(not names and "'./conf/rule' is not sent" in said and "{/c: both}" in said, "without git, the settings are named", names, said)
-        check("./db" not in said and "./fixed" not in said, "a database and an explicit kind are not", said)
+        check(not names and "is not sent" not in said, "without git, a directory of data gets nothing", names, said)
         git("init")
         git("add", "*rule", "db/.gitkeep")
         said, names = changed()
@@ -278,7 +277,8 @@ def a_directory_of_data_gets_only_tracked_files():
         check("upload" not in said and "+ second" not in said and "+ extra/second" not in said, "untracked files stay here", said)
         check("git tracks in './old' are not sent" in said and "./db" not in said, "a directory of an older version gets a warning instead", said)
         shutil.rmtree(p.folder / ".git")
-        check("conf" not in changed()[1], "a checkout without git takes nothing back")
+        said, names = changed()
+        check("conf" not in names and "{/c: both}" in said, "a checkout without git takes nothing back, and gets a warning", names, said)
 
 
 def apply_stops_before_a_loss():

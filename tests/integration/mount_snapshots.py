@@ -128,6 +128,23 @@ def a_new_file_with_its_own_mount_is_there_before_the_mount():
         check(shop.run("compose exec web cat /etc/other", 0) == "2", "the mount is that file, and no directory")
 
 
+def files_wait_for_a_migration_that_does_not_mount_them():
+    with Cluster() as c:
+        shop = Shop(c)
+        gate = c.dir / "gate"
+        gate.mkdir()
+        shop.services["job"].update(volumes=[f"{gate}:/gate"], working_dir="/gate", command=["sh", "-c", "touch runs; until [ -e open ]; do sleep 0.1; done"])
+        shop.change(version="2")
+        process = shop.start(*APPLY.split())
+        wait(lambda: (gate / "runs").exists(), "the migration runs", every=0.1)
+        volume, = [v["id"] for v in c.get("/muster/volumes")["volumes"] if v["path"].startswith("dir-")]
+        c.accepted("POST", "/muster/folders", {"step": "follow", "app": "/shop/volumes", "volume": volume})
+        check(shop.run("compose exec web cat version", 0) == "1", "the old instance has the old files, also after an order")
+        (gate / "open").touch()
+        shop.finish(process, 0)
+        shop.has_started("job1 web1 web2")
+
+
 def a_directory_that_only_a_job_mounts_goes_back():
     with Cluster() as c:
         r = Repository(c, "shop")
@@ -167,6 +184,7 @@ def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
 
 
 if __name__ == "__main__":
-    cluster.main(files_change_only_after_the_commit_and_need_no_client, a_deploy_lists_only_the_apps_and_volumes_of_its_project,
+    cluster.main(files_change_only_after_the_commit_and_need_no_client, files_wait_for_a_migration_that_does_not_mount_them,
+                 a_deploy_lists_only_the_apps_and_volumes_of_its_project,
                  *cluster.if_long(a_snapshot_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
                                   a_new_file_with_its_own_mount_is_there_before_the_mount, a_directory_that_only_a_job_mounts_goes_back))

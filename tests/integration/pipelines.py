@@ -198,8 +198,8 @@ def a_folder_goes_back_with_its_service():
         wait(lambda: not c.get("/v2/deployments"), "the rollback is over", every=0.1)
 
         stranger = people_kit.bearer(people_kit.token(c.api, "other", "deployer", apps="/other"))
-        people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "forget", "app": "/shop/volumes"}, stranger)
-        people_kit.expect(422, c.api, "POST", "/muster/folders", {"step": "forget", "app": "/other/a", "volume": c.get("/muster/volumes")["volumes"][0]["id"]}, stranger)
+        people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "begin", "app": "/shop/volumes"}, stranger)
+        people_kit.expect(422, c.api, "POST", "/muster/folders", {"step": "begin", "app": "/other/a", "volume": c.get("/muster/volumes")["volumes"][0]["id"]}, stranger)
         people_kit.expect(403, c.api, "POST", "/muster/turns", {"step": "take", "ticket": 1, "paths": ["/shop/web"]}, stranger)
         labels = c.app("shop/web")["labels"]
         apply({**good, "run": "exit 1"}, 1, "It is paused", watchSeconds=100, onFailure="pause")

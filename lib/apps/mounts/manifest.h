@@ -1,7 +1,8 @@
 /* The manifest of a writable bind mount lists the files that deploys have put into its
  * volume. It is a series of entries (containers/volume_files.h), and then a JSON text
- * without a NUL byte, which names the version: {"labels", "listed", "readOnly"}. That
- * text is missing during a merge, after an import, and before version 0.7.0.
+ * without a NUL byte, which names the version: {"labels", "listed", "readOnly", "direct",
+ * "inferred"}. That text is missing during a merge, after an import, and before version
+ * 0.7.0.
  *
  * In an entry, `was` is the version that was sent last, and `hash` the one that is on its
  * way. They are equal when a merge is done. `mode`, `uid` and `gid` are those that were

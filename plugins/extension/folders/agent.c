@@ -21,7 +21,7 @@ enum work_kind {
     WORK_LAUNCH,
     WORK_BEGIN,
     WORK_STORE,
-    WORK_FORGET,
+    WORK_NOTHING,
     WORK_SWEEP
 };
 
@@ -80,8 +80,8 @@ static int work_on_shelf(struct fld_work *w)
     switch (w->kind) {
     case WORK_BEGIN:
         return fld_shelf_begin_upload(&w->shelf, &w->capacity, &w->err);
-    case WORK_FORGET:
-        return fld_shelf_remove(&w->shelf, &w->err);
+    case WORK_NOTHING:
+        return FLD_UNKNOWN;
     case WORK_STORE:
     case WORK_FOLLOW:
         return follow_for_order(w);
@@ -101,7 +101,7 @@ static int work_on_volume(struct fld_work *w, const char *directory)
         rc = fld_migrate(&w->shelf, &w->err);
     }
     /* A disk that is too full for the migration must not keep a service from starting. */
-    if (rc < 0 && w->kind != WORK_FORGET) {
+    if (rc < 0) {
         return rc;
     }
     rc = work_on_shelf(w);
@@ -239,7 +239,7 @@ static enum work_kind kind_of_order(const json_t *order)
         return WORK_STORE;
     }
     /* A leader of version 0.6.0 announces a direct upload with the step "keep". */
-    return strcmp(step, "follow") == 0 ? WORK_FOLLOW : WORK_FORGET;
+    return strcmp(step, "follow") == 0 ? WORK_FOLLOW : WORK_NOTHING;
 }
 
 static void

@@ -76,7 +76,8 @@ static void decode_texts(const json_t *json, struct mu_strings *out)
 
 char *fld_about_encode(const struct mu_pairs *labels)
 {
-    json_auto_t *json = json_pack("{s:o}", "labels", fld_labels_encode(labels));
+    json_auto_t *json =
+        json_pack("{s:o, s:b}", "labels", fld_labels_encode(labels), "inferred", true);
     return json_dumps(json, JSON_COMPACT);
 }
 
@@ -85,6 +86,8 @@ void fld_about_decode(const char *text, struct fld_about *out)
     json_auto_t *json = json_loads(text, 0, NULL);
     decode_labels(json_object_get(json, "labels"), &out->labels);
     decode_texts(json_object_get(json, "listed"), &out->listed);
+    out->is_direct = json_is_true(json_object_get(json, "direct"));
+    out->is_inferred = json_is_true(json_object_get(json, "inferred"));
     out->is_read_only = json_is_true(json_object_get(json, "readOnly"));
 }
 

@@ -17,6 +17,8 @@ struct fld_about {
     struct mu_pairs labels;
     struct mu_strings listed;
     bool is_read_only;
+    bool is_direct;   /* the CLI has changed the volume itself */
+    bool is_inferred; /* the files were sent before 0.7.0, or imported */
 };
 
 json_t *fld_labels_encode(const struct mu_pairs *labels);
@@ -24,7 +26,7 @@ json_t *fld_wishes_encode(const struct fld_wishes *all);
 void fld_wishes_decode(const json_t *json, struct fld_wishes *out);
 json_t *fld_texts_encode(const struct mu_strings *texts);
 void fld_version_decode(const json_t *json, struct fld_version *out);
-/* The caller frees the results of these two. */
+/* The caller frees the results of these two. The first sets is_inferred. */
 char *fld_about_encode(const struct mu_pairs *labels);
 char *fld_state_encode(const struct fld_state *s);
 void fld_about_decode(const char *text, struct fld_about *out);

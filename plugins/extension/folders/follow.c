@@ -28,6 +28,15 @@ static int look_at_volume(struct fld_shelf *s, struct arrival *out, struct mu_er
     return rc == -ENOENT ? 0 : rc;
 }
 
+static bool is_asked_for(const struct fld_wishes *wishes, const struct mu_pairs *labels)
+{
+    bool is_named = false;
+    for (size_t i = 0; i < wishes->count; i++) {
+        is_named |= mu_pairs_get(labels, wishes->v[i].label) != NULL;
+    }
+    return is_named && fld_is_wanted(wishes, labels);
+}
+
 static int take_arrival(struct fld_shelf *s,
                         struct arrival *a,
                         const struct mu_pairs *labels,
@@ -103,6 +112,11 @@ static int merge_wanted(struct fld_shelf *s,
                         struct mu_error *err)
 {
     struct fld_version *wanted = fld_choose(&s->state, preferred);
+    /* A direct upload precedes its release, and has no way back. */
+    if (a->is_foreign && a->about.is_direct && (wanted == NULL || !wanted->is_fresh)) {
+        return fld_is_wanted(&s->state.wishes, &a->about.labels) ? FLD_UNKNOWN
+                                                                 : FLD_LACKS;
+    }
     if (wanted == NULL && !a->is_foreign) {
         return FLD_LACKS;
     }
@@ -128,8 +142,7 @@ int fld_follow(struct fld_shelf *s, struct fld_version *upload, struct mu_error 
     int rc = look_at_volume(s, &a, err);
     /* After a move, the volume has the only copy of its version on this host. Without the
      * snapshot it is still right, and the next deploy reports the cause. */
-    if (rc == 0 && a.about.labels.count > 0 &&
-        fld_is_wanted(&s->state.wishes, &a.about.labels) &&
+    if (rc == 0 && is_asked_for(&s->state.wishes, &a.about.labels) &&
         fld_find_version(&s->state, &a.about.labels) == NULL &&
         take_arrival(s, &a, &a.about.labels, err) < 0) {
         rc = upload != NULL ? err->code : FLD_UNKNOWN;

@@ -20,7 +20,7 @@ enum {
     BODY_MAX = 256 * 1024
 };
 
-enum folder_step { STEP_FOLLOW, STEP_BEGIN, STEP_STORE, STEP_FORGET };
+enum folder_step { STEP_FOLLOW, STEP_BEGIN, STEP_STORE };
 
 static const struct folder_step_rule {
     const char *name, *path, *failure;
@@ -28,7 +28,6 @@ static const struct folder_step_rule {
     [STEP_FOLLOW] = {"follow", FLD_ORDER_PATH, "files cannot be put in place"},
     [STEP_BEGIN] = {"begin", FLD_UPLOAD_PATH, "files cannot be kept for a rollback"},
     [STEP_STORE] = {"store", FLD_UPLOAD_PATH, "files cannot be stored"},
-    [STEP_FORGET] = {"forget", FLD_UPLOAD_PATH, "kept files cannot be removed"},
 };
 
 struct due_volume {
@@ -152,7 +151,9 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     bool is_unable = strcmp(reason, UNABLE_AGENT) == 0;
     o->is_answered = true;
     if (o->x != NULL && is_done) {
-        plug_reply(l->host, mu_steal(&o->x), 200, json_deep_copy(answer));
+        json_t *reply = json_deep_copy(answer);
+        json_object_set_new(reply, "awaits_migration", json_boolean(o->awaits_migration));
+        plug_reply(l->host, mu_steal(&o->x), 200, reply);
     } else if (o->x != NULL) {
         int status = json_is_true(json_object_get(answer, "attempted")) ? 409 : 502;
         plug_refuse(l->host, mu_steal(&o->x), is_unable ? 501 : status, "The %s: %s.",
@@ -393,8 +394,8 @@ static void on_folder_request(void *arg,
     if (owner[0] != '/' || strlen(owner) >= MU_APP_ID_MAX ||
         !parse_folder_step(plug_text(body, "step"), &step)) {
         plug_refuse(l->host, x, 400,
-                    "The body needs an 'app', a 'volume', and the 'step' begin, store, "
-                    "forget or follow, in at most 256 KiB.");
+                    "The body needs an 'app', a 'volume', and the 'step' begin, store "
+                    "or follow, in at most 256 KiB.");
         return;
     }
     if (!may_change_files(l, x, owner)) {

@@ -8,6 +8,9 @@
 /* One name is enough, because the agent carries out one order at a time. */
 #define OWN_PART VF_PART "shelf"
 
+/* All launches wait while a file is hashed, and a task can make a huge sparse one. */
+enum { HOLE_BYTES_MAX = 256 << 20 };
+
 /* The texts of *out lie in `answer`. */
 static int ask_about(const char *top,
                      const struct vf_entry *order,
@@ -62,7 +65,9 @@ static int ask_for_merge(const char *top,
     MU_AUTO_BUF(orders, VF_ANSWER_MAX);
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);
     for (size_t i = 0; i < count; i++) {
-        vf_encode(&questions[i], &orders);
+        struct vf_entry order = questions[i];
+        order.offset = HOLE_BYTES_MAX;
+        vf_encode(&order, &orders);
     }
     int rc = vf_run(top, mu_buf_str(&orders), orders.len, NULL, &answer, err);
     const char *at = mu_buf_str(&answer), *end = at + answer.len;

@@ -49,6 +49,9 @@ static void choose_target(struct placement *p)
     for (size_t i = 0; i < p->snapshot.entries.count; i++) {
         struct vf_entry e = p->snapshot.entries.v[i];
         const struct vf_entry *sent = merge_find(&m->base, e.path);
+        /* Version 0.6.0 has sent a laptop's untracked files. They may go back with their
+         * release, but must join no restored data. */
+        e.is_fill |= p->about.is_inferred && !p->is_own && !e.is_tracked;
         if (!e.is_fill || m->is_new) {
             MU_VEC_PUSH(&m->target, e);
         } else if (sent != NULL) {
@@ -215,6 +218,7 @@ static int write_parts(struct placement *p, int parts, bool syncs, struct mu_err
     size_t count = 0;
     for (size_t i = 0; rc == 0 && i < p->orders.count; i++) {
         struct vf_entry order = p->orders.v[i];
+        order.is_open = merge_path_above(&p->merge.overwritten, order.path) != NULL;
         /* A new mode alone is not worth a failure. */
         if (order.kind == VF_FILE && !fld_has_content(&order)) {
             continue;

@@ -89,19 +89,6 @@ int fld_shelf_save(struct fld_shelf *s, struct mu_error *err)
     return rc;
 }
 
-int fld_shelf_remove(struct fld_shelf *s, struct mu_error *err)
-{
-    /* The state goes first, so that no crash leaves a snapshot without its contents. */
-    int rc = fld_change(s->path,
-                        &(struct vf_entry){.kind = VF_REMOVE, .path = STATE_FILE}, err);
-    if (rc < 0 && rc != -ENOENT) {
-        return rc;
-    }
-    fld_state_release(&s->state);
-    (void)plug_tree_remove(AT_FDCWD, s->path, NULL, NULL); /* or the next sweep */
-    return 0;
-}
-
 bool fld_shelf_owns_manifest(const struct fld_shelf *s)
 {
     const struct vf_entry file = fld_look(s->state.directory, PLUG_SENT, false);
@@ -374,12 +361,20 @@ int fld_shelf_begin_upload(struct fld_shelf *s,
     return make_lasting_directory(path, err);
 }
 
-static void remove_if_older(const char *path, int64_t since_ms)
+/* A growing file does not change the time of its directory. */
+static void remove_if_older(const char *directory, int64_t since_ms)
 {
-    struct stat st;
-    if (stat(path, &st) == 0 && st.st_mtime < since_ms / 1000) {
-        (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL); /* or the next sweep */
+    struct mu_strings names = {0};
+    bool is_old = true;
+    read_directory(directory, &names);
+    mu_strings_add(&names, "");
+    for (size_t i = 0; i < names.count; i++) {
+        is_old &= fld_look(directory, names.v[i], false).time_s < since_ms / 1000;
     }
+    if (is_old) {
+        (void)plug_tree_remove(AT_FDCWD, directory, NULL, NULL); /* or the next sweep */
+    }
+    mu_strings_release(&names);
 }
 
 static void sweep_shelf(struct fld_shelf *s, int64_t wall_ms)
@@ -389,7 +384,11 @@ static void sweep_shelf(struct fld_shelf *s, int64_t wall_ms)
         state->directory != NULL && access(state->directory, F_OK) < 0 && errno == ENOENT;
     if (state->directory == NULL || (is_missed && state->missed_ms != 0 &&
                                      state->missed_ms < wall_ms - MISSED_MS_MAX)) {
-        (void)fld_shelf_remove(s, NULL); /* or the next sweep */
+        /* The state goes first, so that no crash leaves a snapshot without its contents.
+         */
+        (void)fld_change(s->path,
+                         &(struct vf_entry){.kind = VF_REMOVE, .path = STATE_FILE}, NULL);
+        (void)plug_tree_remove(AT_FDCWD, s->path, NULL, NULL); /* or the next sweep */
         return;
     }
     /* A shelf of version 0.6.0 waits for its migration. */

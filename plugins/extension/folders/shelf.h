@@ -29,7 +29,6 @@ void fld_shelf_close(struct fld_shelf *s);
 int fld_shelf_make(const struct fld_shelf *s, struct mu_error *err);
 /* A volume that has never got a number on a shelf gets no shelf. */
 int fld_shelf_save(struct fld_shelf *s, struct mu_error *err);
-int fld_shelf_remove(struct fld_shelf *s, struct mu_error *err);
 /* Whether the volume's manifest is the one that a merge from this shelf has written. */
 bool fld_shelf_owns_manifest(const struct fld_shelf *s);
 /* How many bytes the shelf may still take. */

@@ -58,7 +58,8 @@ int fld_content_copy(struct fld_reader *r,
 struct packer {
     struct fld_shelf *shelf;
     const char *loose;
-    int64_t pack, size, capacity;
+    int64_t pack, size;
+    int64_t budget; /* a task can name any number of huge files in a manifest */
     int fd;
     int error;     /* of the pack */
     uint64_t hash; /* of the file that is being added */
@@ -69,7 +70,8 @@ struct packer {
 static int add_piece(void *arg, struct mu_slice bytes)
 {
     struct packer *p = arg;
-    if (p->size + (int64_t)bytes.len > p->capacity) {
+    p->budget -= (int64_t)bytes.len;
+    if (p->budget < 0) {
         p->error = -ENOSPC;
     } else if (lseek(p->fd, p->size, SEEK_SET) < 0) {
         p->error = -errno;
@@ -161,7 +163,7 @@ int fld_snapshot_add(struct fld_shelf *s,
     struct packer p = {.shelf = s,
                        .loose = loose,
                        .pack = version.number,
-                       .capacity = fld_shelf_capacity(s),
+                       .budget = fld_shelf_capacity(s),
                        .fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
     p.error = p.fd < 0 ? -errno : 0;
     for (size_t i = 0; p.error == 0 && i < snapshot->entries.count; i++) {
@@ -202,7 +204,9 @@ int fld_snapshot_take(struct fld_shelf *s,
         /* An interrupted upload has not been released. */
         vf_set_hash(e.hash, e.was);
         e.time_s = 0;
-        MU_VEC_PUSH(&snapshot.entries, e);
+        if (i == 0 || strcmp(e.path, manifest->entries.v[i - 1].path) != 0) {
+            MU_VEC_PUSH(&snapshot.entries, e);
+        }
     }
     int rc = fld_snapshot_add(s, version, &snapshot, NULL, err);
     MU_VEC_RELEASE(&snapshot.entries);

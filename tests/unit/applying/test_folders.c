@@ -13,7 +13,6 @@
 
 #include "apps/applying/shelf_paths.h"
 #include "apps/mounts/manifest.h"
-#include "extension/folders/codec.h"
 #include "extension/folders/follow.h"
 #include "extension/folders/migration.h"
 #include "interfaces/folders.h"
@@ -108,7 +107,6 @@ static int upload_with(const char *version, struct how how)
 {
     struct fld_shelf shelf;
     struct merge_entries all = {0};
-    struct mu_pairs labels = {0};
     int64_t capacity;
     MU_AUTO_BUF(pack, 100);
     MU_AUTO_BUF(manifest, 10000);
@@ -126,8 +124,8 @@ static int upload_with(const char *version, struct how how)
             MU_VEC_PUSH(&all, e);
         }
     }
-    mu_pairs_add(&labels, LABEL, version);
-    mu_auto_free char *about = fld_about_encode(&labels),
+    mu_auto_free char *about =
+                          mu_xasprintf("{\"labels\":{\"" LABEL "\":\"%s\"}}", version),
                       *path = fld_shelf_upload_path(&shelf);
     manifest_encode_snapshot(&all, about, &manifest);
     put_bytes(path, PLUG_UPLOAD_PACK, &pack);
@@ -138,7 +136,6 @@ static int upload_with(const char *version, struct how how)
     }
     int outcome = settle(&shelf, &order);
     fld_version_release(&order);
-    mu_pairs_release(&labels);
     MU_VEC_RELEASE(&all);
     return outcome;
 }
@@ -414,6 +411,35 @@ static void content_that_a_user_has_replaced_stays(void **state)
     expect("-s-");
 }
 
+/* The CLI has written the files itself, for example on a full disk. */
+static void a_direct_upload_is_neither_undone_nor_in_the_way(void **state)
+{
+    (void)state;
+    MU_AUTO_BUF(manifest, 1000);
+    struct vf_entry e = entry_of(0, '3');
+    manifest_encode(&(struct merge_entries){.v = &e, .count = 1},
+                    "{\"direct\":true,\"labels\":{\"" LABEL "\":\"3--\"}}", &manifest);
+    put(volume, "a", '3');
+    put(volume, "b", '-');
+    put_bytes(volume, PLUG_SENT, &manifest);
+    assert_int_equal(wish("/web", "12-"), FLD_LACKS);
+    expect("3--");
+    assert_int_equal(wish("/web", "3--"), FLD_MATCHES);
+    assert_int_equal(wish("/web", "12-"), FLD_MATCHES);
+    expect("12-");
+}
+
+static void a_huge_sparse_file_holds_up_no_merge(void **state)
+{
+    (void)state;
+    deploy("345");
+    mu_auto_free char *path = mu_xasprintf("%s/a", volume);
+    assert_int_equal(truncate(path, (off_t)1 << 40), 0);
+    assert_int_equal(wish("/web", "12-"), FLD_MATCHES);
+    assert_int_equal(truncate(path, 1), 0);
+    expect("32-");
+}
+
 /* ---- the shelf ---- */
 
 static size_t count_on_shelves(const char *pattern)
@@ -545,6 +571,8 @@ int main(void)
             a_restore_from_another_project_keeps_and_gets_no_untracked_file, begin),
         cmocka_unit_test_setup(a_moved_volume_has_a_way_back_and_can_be_restored, begin),
         cmocka_unit_test_setup(content_that_a_user_has_replaced_stays, begin),
+        cmocka_unit_test_setup(a_direct_upload_is_neither_undone_nor_in_the_way, begin),
+        cmocka_unit_test_setup(a_huge_sparse_file_holds_up_no_merge, begin),
         cmocka_unit_test_setup(a_shelf_is_bounded_and_goes_with_its_volume, begin),
         cmocka_unit_test_setup(the_shelf_of_an_earlier_release_keeps_its_versions,
                                begin_empty),

@@ -2,6 +2,7 @@
 #include "volumes/contents.h"
 
 #include <errno.h>
+#include <unistd.h>
 
 #include "agent/container_root.h"
 #include "agent/sandbox.h"
@@ -312,7 +313,9 @@ void mst_on_local_volume_files(void *arg,
         upload != 0 ? plug_format(PLUG_SHELF_UPLOAD "%" PRIu64, upload) : NULL;
     mu_auto_free char *directory = mst_volume_find_local(
         m, x, must_be_idle, wants_replaced ? PLUG_SHELF_REPLACED : shelved);
-    if (directory != NULL) {
+    if (directory != NULL && wants_replaced && access(directory, F_OK) < 0) {
+        mst_refuse(m, x, 409, "This host retains no overwritten files of the volume.");
+    } else if (directory != NULL) {
         begin_file_job(m, x, directory, NULL);
     }
 }
