@@ -313,7 +313,7 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         p("down", "--remove-project", who="admin")
 
 
-def up_after_down_names_the_volume_that_hides_a_new_image():
+def up_after_down_refills_a_volume_from_a_new_image():
     for version in "1", "2":
         subprocess.run(["docker", "build", "-t", f"modules:{version}", "-"], input=f"FROM busybox\nRUN mkdir /m; echo {version} >/m/v", text=True, capture_output=True, check=True)
     with Project("revived", web=service(image="modules:1", volumes=["/m"])) as p:
@@ -322,11 +322,8 @@ def up_after_down_names_the_volume_that_hides_a_new_image():
         check("hide" not in p("up", "--wait").stderr, "the same image needs no warning")
         p("down")
         p.change(web=service(image="modules:2", volumes=["/m"]))
-        check("{/m: temporary}" in p("up", "--wait").stderr, "a new image does")
-        p.services["web"]["x-muster"]["mounts"] = {"/m": "temporary"}
-        p.change()
         p("up", "--wait")
-        check(p("exec", "web", "cat", "/m/v", who="operator").stdout == "2\n", "the advice works")
+        check(p("exec", "web", "cat", "/m/v", who="operator").stdout == "2\n", "the unchanged volume has the files of the new image")
 
 
 def up_leaves_the_watch_and_the_services_to_the_cluster():
@@ -639,7 +636,7 @@ def main():
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,
                                           a_renamed_service_has_its_backups_under_its_new_name, a_failed_up_after_down_starts_the_last_good_version,
-                                          up_deploys_an_image_that_was_rebuilt_on_the_host, up_after_down_names_the_volume_that_hides_a_new_image,
+                                          up_deploys_an_image_that_was_rebuilt_on_the_host, up_after_down_refills_a_volume_from_a_new_image,
                                           a_failed_fix_leaves_a_stopped_service_stopped))
         except SystemExit as end:
             return end.code
