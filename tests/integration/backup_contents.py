@@ -21,7 +21,7 @@ MOUNTS = [
     ("/db/out/dump", "db:/db", SAVED, SAVED, None),
     ("/db/out/beside", None, SAVED, LEFT, "db"),
     ("/db/f", None, SAVED, LEFT, "db"),
-    ("/unnamed/f", "/unnamed", SAVED, LEFT, "/unnamed"),
+    ("/unnamed/f", "/unnamed", SAVED, LEFT, "at-app-unnamed"),
     ("/sub/f", {"type": "volume", "source": "parts", "target": "/sub", "volume": {"subpath": "one"}}, SAVED, LEFT, "parts"),
     ("/new-folder/f", "./new-folder:/new-folder", SAVED, LEFT, "dir-new-folder"),
     ("/folder/f", "./folder:/folder", SAVED, SAVED, None),
@@ -93,7 +93,7 @@ def each_mount_with_each_method():
             for path, _, whole, dumped, word in MOUNTS:
                 fate = dumped if method == "command" else whole
                 check(restored.get(path) == {SAVED: saved[path], LEFT: later[path], GONE: None}[fate], f"with {method}, {path} is {fate}", saved, later, restored)
-                written = str(word).replace("dir-", "./")
+                written = str(word).replace("dir-", "./").replace("at-app-", "/")
                 check((f"[{word}" in warnings) == (f"'{written}" in notes) == (fate == LEFT), f"with {method}, {path} is named only if it is left", warnings, notes)
             check("quiet" not in warnings + notes and "belongs to another app" not in warnings, "mounts without data, and those of the holder, are no gaps", warnings, notes)
         muster(c, "app", "delete", "shop/app")
