@@ -1,7 +1,7 @@
 /* See compose_summary.h. */
 #include "definitions/compose_summary.h"
 
-#include "apps/compose/conventions.h"
+#include "apps/compose/volumes.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
 #include "definitions/json/members.h"
@@ -61,7 +61,7 @@ void mrt_compose_list_mount(const struct plug_mount *m, struct mu_strings *lines
     const char *source = m->project_path[0] != '\0' ? m->project_path : m->source;
     /* The file does not name an anonymous volume. */
     if (m->origin == PLUG_ORIGIN_HOST_PATH &&
-        plug_kind_of_made_name(source) == MU_COMPOSE_ANONYMOUS) {
+        plug_volume_meaning(NULL, source).kind == MU_COMPOSE_ANONYMOUS) {
         source = "";
     }
     /* The container does not see a volume that is only in the sandbox. */
