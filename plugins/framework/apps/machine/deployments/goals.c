@@ -112,7 +112,7 @@ static void find_goal(const struct sched_app *a, struct goal *out)
     *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
     out->count = a->def != NULL ? a->def->instances : 0;
     /* A holder does not wait for its step, because borrowers of earlier steps need it. */
-    if (goal_only_holds(a)) {
+    if (a->def != NULL && goal_only_holds(a)) {
         out->count = a->def->holds_only ? out->count : 1;
         return;
     }
@@ -230,7 +230,7 @@ bool goal_has_its_instances(const struct sched_app *a)
 {
     struct goal g;
     goal_of(a, &g);
-    if (goal_only_holds(a)) {
+    if (a->def != NULL && goal_only_holds(a)) {
         return a->held_version_ms == a->def->version_ms;
     }
     if (a->deployment != NULL && a->deployment->states[a->change].has_quit &&
