@@ -58,12 +58,9 @@ static int push_images(struct cli_applying *a)
 static int upload_folders(struct cli_applying *a)
 {
     const struct cli_stack *stack = &a->sources.stack;
-    /* An upload needs a new scan, because the user may have edited files during a build.
-     */
-    const struct cli_scans *scans = a->has_sent_files ? NULL : stack->scans;
     json_decref(a->snapshots); /* of an attempt that has started over */
     a->snapshots = json_array();
-    return cli_folders_bring(a->s, stack->folders, scans,
+    return cli_folders_bring(a->s, stack->folders, a->files,
                              (struct cli_permit){cli_turn_confirm, &a->turn},
                              a->snapshots);
 }
@@ -205,7 +202,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     json_decref(a.accepted);
     json_decref(a.steps.owed);
     json_decref(a.snapshots);
-    json_decref(a.changed_files);
+    json_decref(a.files.changed);
     json_decref(a.result);
     free(a.release);
     return status;

@@ -8,6 +8,7 @@
 #include "cli/apply/sources.h"
 #include "cli/apply/turn.h"
 #include "cli/connection/api.h"
+#include "cli/volumes/folders.h"
 
 #define CLI_STALE_HINT                                                                   \
     "No app is changed. 'muster diff' shows what the files would overwrite."
@@ -42,10 +43,10 @@ struct cli_applying {
     struct cli_turn turn;
     unsigned stale_count;
     bool has_sent_files;
-    bool closes_project;   /* see closing.h */
-    json_t *accepted;      /* what cli_origins_confirm_additions() has named, or NULL */
-    json_t *snapshots;     /* for cli_snapshots_confirm(), or NULL */
-    json_t *changed_files; /* `changed` of struct cli_folder_check, or NULL */
+    bool closes_project; /* see closing.h */
+    json_t *accepted;    /* what cli_origins_confirm_additions() has named, or NULL */
+    json_t *snapshots;   /* for cli_snapshots_confirm(), or NULL */
+    struct cli_folder_check files; /* of the last plan; owns its JSON */
     struct cli_steps_taken steps;
 
     /* The plan: see planning.h. */

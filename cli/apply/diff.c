@@ -102,7 +102,7 @@ int cli_diff(struct cli_session *s)
     s->mode = CLI_MODE_COMPARE;
     int status = plan_and_show(&a);
     cli_planning_forget(&a);
-    json_decref(a.changed_files);
+    json_decref(a.files.changed);
     cli_sources_release(&a.sources);
     return status;
 }

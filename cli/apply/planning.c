@@ -28,6 +28,7 @@ void cli_planning_forget(struct cli_applying *a)
     free(mu_steal(&a->token));
     free(mu_steal(&a->job_token));
     json_decref(mu_steal(&a->request));
+    json_decref(mu_steal(&a->files.current));
 }
 
 static int ask_for_plan(struct cli_applying *a)
@@ -141,11 +142,11 @@ int cli_planning_run(struct cli_applying *a)
 int cli_planning_check_files(struct cli_applying *a, bool *out_differ)
 {
     const struct cli_stack *stack = &a->sources.stack;
-    if (a->changed_files == NULL) {
-        a->changed_files = json_object();
-    }
-    const struct cli_folder_check how = {stack->scans, a->changed_files, a->is_diff};
-    int status = cli_folders_check(a->s, stack->folders, how, out_differ);
+    /* An earlier attempt may have placed the files that services must read again. */
+    json_t *changed = a->files.changed != NULL ? a->files.changed : json_object();
+    a->files =
+        (struct cli_folder_check){stack->scans, changed, json_object(), a->is_diff};
+    int status = cli_folders_check(a->s, stack->folders, a->files, out_differ);
     if (status == CLI_DONE) {
         cli_readers_announce(a);
     }

@@ -16,7 +16,7 @@ static bool reads_changed_files(const struct cli_applying *a, const json_t *app)
     const char *label;
     const json_t *unused;
     bool reads = false;
-    json_object_foreach (a->changed_files, label, unused) {
+    json_object_foreach (a->files.changed, label, unused) {
         const json_t *hash = json_object_get(json_object_get(stored, "labels"), label);
         size_t i;
         const json_t *folder;

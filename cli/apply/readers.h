@@ -6,7 +6,7 @@
 
 #include "cli/apply/applying.h"
 
-/* Name these services, after a->changed_files is known. */
+/* Name these services, after a->files.changed is known. */
 void cli_readers_announce(const struct cli_applying *a);
 /* Call this after the release. Returns an exit status. */
 int cli_readers_restart(const struct cli_applying *a);

@@ -205,14 +205,14 @@ static bool is_written_in_place(const struct cli_folder_plan *p, const struct vf
            (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
 }
 
-static void add_scanned(struct cli_folder_plan *p, struct vf_entry e)
+static void
+add_scanned(struct cli_folder_plan *p, struct vf_entry e, const struct vf_entry *sent)
 {
-    const struct vf_entry *sent = merge_find(&p->sent, e.path);
     bool is_file = e.kind != VF_DIRECTORY, is_listed = is_listed_path(p, e.path);
-    e.is_fill = is_file && cli_scan_only_fills(p->scan, p->folder, e.path);
+    e.is_fill =
+        is_file && !e.is_tracked && cli_scan_only_fills(p->scan, p->folder, e.path);
     e.is_seed = is_file && !is_listed && !is_read_only_folder(p) &&
                 json_object_get(p->scan->ignored, e.path) != NULL;
-    e.is_tracked = json_object_get(p->scan->tracked, e.path) != NULL;
     e.is_listed = is_listed;
     if (p->scan->tracked == NULL && sent != NULL) {
         e.is_seed = sent->is_seed;
@@ -237,9 +237,10 @@ static void add_deletion(struct cli_folder_plan *p, struct vf_entry e)
 static void add_deletions(struct cli_folder_plan *p)
 {
     struct cli_entries untracked = {0};
-    for (size_t i = 0; p->scan->file_count > 0 && i < p->sent.count; i++) {
+    const struct merge_entries scanned = scanned_entries(p);
+    for (size_t i = 0, at = 0; p->scan->file_count > 0 && i < p->sent.count; i++) {
         const struct vf_entry *e = &p->sent.v[i];
-        if (cli_entries_find(&p->scan->entries, e->path) != NULL ||
+        if (merge_find_next(&scanned, &at, e->path) != NULL ||
             cli_scan_skips(p->folder, e->path)) {
             continue;
         }
@@ -260,14 +261,16 @@ static void add_deletions(struct cli_folder_plan *p)
 
 static void choose_target(struct cli_folder_plan *p)
 {
-    for (size_t i = 0; p->scan->file_count > 0 && i < p->scan->entries.count; i++) {
-        add_scanned(p, p->scan->entries.v[i]);
+    for (size_t i = 0, at = 0; p->scan->file_count > 0 && i < p->scan->entries.count;
+         i++) {
+        const struct vf_entry *e = &p->scan->entries.v[i];
+        add_scanned(p, *e, merge_find_next(&p->sent, &at, e->path));
     }
     add_deletions(p);
     merge_sort(&p->merge.target);
-    for (size_t i = 0; i < p->sent.count; i++) {
+    for (size_t i = 0, at = 0; i < p->sent.count; i++) {
         struct vf_entry e = p->sent.v[i];
-        if (merge_find(&p->merge.target, e.path) != NULL) {
+        if (merge_find_next(&p->merge.target, &at, e.path) != NULL) {
             continue;
         }
         if (!cli_scan_skips(p->folder, e.path)) {
@@ -393,11 +396,12 @@ static void plan_kept(struct cli_folder_plan *p, struct vf_entry *e)
 
 static void write_next(struct cli_folder_plan *p)
 {
-    for (size_t i = 0; i < p->merge.target.count; i++) {
+    const struct merge_entries scanned = scanned_entries(p);
+    for (size_t i = 0, at = 0; i < p->merge.target.count; i++) {
         struct vf_entry e = p->merge.target.v[i];
         e.is_seed &= !is_read_only_folder(p);
         /* This is a deletion that the merge has spared. */
-        e.is_fill |= cli_entries_find(&p->scan->entries, e.path) == NULL;
+        e.is_fill |= merge_find_next(&scanned, &at, e.path) == NULL;
         e.time_s = 0;
         MU_VEC_PUSH(&p->next, e);
     }

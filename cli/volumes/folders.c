@@ -24,7 +24,7 @@ struct folder_sync {
     struct cli_end remote;
     json_t *sent; /* see cli_folders_bring() */
     struct cli_folder_plan plan;
-    json_t *changed; /* see struct cli_folder_check */
+    json_t *changed, *current; /* see struct cli_folder_check */
 };
 
 static bool is_hash(const char *a, const char *b)
@@ -101,14 +101,22 @@ static int upload_directly(struct folder_sync *y)
     return status != CLI_DONE ? status : write_record(y, &manifest);
 }
 
-static int carry_out_plan(struct folder_sync *y)
+static bool changes_nothing(const struct cli_folder_plan *p)
 {
-    struct cli_folder_plan *p = &y->plan;
+    if (p->moves.count > 0) {
+        return false;
+    }
     MU_AUTO_BUF(manifest, VF_ANSWER_MAX);
     mu_auto_free char *about = cli_folder_plan_about(p, false);
     manifest_encode(&p->next, about, &manifest);
-    if (p->moves.count == 0 && manifest.len == p->record.len &&
-        memcmp(mu_buf_str(&manifest), mu_buf_str(&p->record), manifest.len) == 0) {
+    return manifest.len == p->record.len &&
+           memcmp(mu_buf_str(&manifest), mu_buf_str(&p->record), manifest.len) == 0;
+}
+
+static int carry_out_plan(struct folder_sync *y)
+{
+    struct cli_folder_plan *p = &y->plan;
+    if (changes_nothing(p)) {
         return CLI_DONE;
     }
     if (p->merge.is_new) {
@@ -201,6 +209,11 @@ static int check_volume_files(struct folder_sync *y, bool *out_differ)
         note_changed(y);
         *out_differ |= y->plan.moves.count > 0;
     }
+    if (status == CLI_DONE && y->current != NULL && y->remote.volume != NULL &&
+        changes_nothing(&y->plan)) {
+        (void)json_object_set_new(y->current, cli_text(y->remote.volume, "id"),
+                                  json_true());
+    }
     return status;
 }
 
@@ -209,7 +222,8 @@ static int bring_volume_files(struct folder_sync *y)
     if (is_frame(y->folder)) {
         return make_frame(y);
     }
-    if (is_empty_here(y)) {
+    if (is_empty_here(y) ||
+        json_object_get(y->current, cli_text(y->remote.volume, "id")) != NULL) {
         return CLI_DONE;
     }
     int status = make_plan(y);
@@ -339,6 +353,7 @@ int cli_folders_check(struct cli_session *s,
         .s = s,
         .earlier_scans = how.scans,
         .changed = how.changed,
+        .current = how.current,
         .plan = {.reads_all = how.lists_edits, .overwrites = used}};
     int status = sync_folders(y, folders, out_differ);
     return status != CLI_DONE ? status : refuse_idle_overwrites(s, used);
@@ -346,12 +361,15 @@ int cli_folders_check(struct cli_session *s,
 
 int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
-                      const struct cli_scans *scans,
+                      struct cli_folder_check how,
                       struct cli_permit permit,
                       json_t *sent)
 {
-    const struct folder_sync y = {
-        .s = s, .earlier_scans = scans, .remote.permit = permit, .sent = sent};
+    const struct folder_sync y = {.s = s,
+                                  .earlier_scans = how.scans,
+                                  .current = how.current,
+                                  .remote.permit = permit,
+                                  .sent = sent};
     int status = sync_folders(y, folders, NULL);
     if (status != CLI_DONE) {
         cli_hint(s, "No service is changed. It is safe to repeat the command.");

@@ -1,6 +1,8 @@
 /* See snapshots.h. */
 #include "cli/volumes/snapshots.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 
 #include "apps/mounts/manifest.h"
@@ -12,6 +14,7 @@
 #include "cli/session.h"
 #include "cli/volumes/folder_plan.h"
 #include "interfaces/folders.h"
+#include "kit/files.h"
 
 /* Enough for an election, or for the restart of an agent. */
 enum { FOLLOW_TRIES = 60, FOLLOW_PAUSE_MS = 500 };
@@ -68,7 +71,8 @@ static int64_t count_bytes(const struct merge_entries *moves)
 }
 
 struct pack_upload {
-    struct cli_end *from, *to;
+    const char *folder;
+    struct cli_end *to;
     struct vf_entry piece;
     struct mu_buf unsent;
 };
@@ -76,25 +80,30 @@ struct pack_upload {
 /* The agent checks the hash, so it notices a file that has changed since the scan. */
 static int pack_file(struct pack_upload *u, struct vf_entry *e)
 {
-    struct cli_entries got = {0};
-    struct vf_entry order = {.kind = VF_READ, .path = e->path};
-    int status;
+    enum { BLOCK = 1 << 16 };
+    mu_auto_free char *path = mu_xasprintf("%s/%s", u->folder, e->path),
+                      *block = mu_xalloc(BLOCK);
+    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    ssize_t len = fd < 0 ? -errno : BLOCK;
+    int64_t size = 0;
     e->offset = u->piece.offset + (int64_t)u->unsent.len;
-    do {
-        got.count = 0;
-        if ((status = cli_end_ask(u->from, &order, &got)) != CLI_DONE) {
-            break;
-        }
-        (void)mu_buf_append(&u->unsent, got.v->data, got.v->len); /* it has space */
-        order.offset += (int64_t)got.v->len;
+    while (len == BLOCK && size < e->size && u->to->status == CLI_DONE &&
+           (len = plug_read_fd(fd, block, BLOCK)) > 0) {
+        (void)mu_buf_append(&u->unsent, block, (size_t)len); /* it has space */
+        size += len;
         if (u->unsent.len >= VF_PIECE_BYTES) {
-            status = cli_end_append(u->to, &u->piece, &u->unsent);
+            (void)cli_end_append(u->to, &u->piece,
+                                 &u->unsent); /* the end keeps a failure */
             mu_buf_clear(&u->unsent);
         }
-    } while (status == CLI_DONE && order.offset < e->size && got.v->len > 0);
-    e->size = order.offset;
-    MU_VEC_RELEASE(&got);
-    return status;
+    }
+    plug_close(fd);
+    e->size = size;
+    if (len < 0) {
+        cli_error(u->to->s, "Cannot read '%s': %s.", path, mu_strerror((int)len));
+        return CLI_FAILED;
+    }
+    return u->to->status;
 }
 
 static struct vf_entry shelved_file(const char *name)
@@ -110,13 +119,13 @@ static int upload_snapshot(struct cli_folder_plan *p, int64_t number)
                          .volume = p->remote->volume,
                          .permit = p->remote->permit,
                          .shelved = query};
-    struct pack_upload u = {&p->scan->end,
+    struct pack_upload u = {p->scan->end.folder,
                             &to,
                             {.kind = VF_PIECE, .path = cli_end_part(&to)},
                             {.max = VF_ANSWER_MAX}};
     int status = CLI_DONE;
-    for (size_t i = 0; status == CLI_DONE && i < p->moves.count; i++) {
-        struct vf_entry *e = merge_find(&p->next, p->moves.v[i].path);
+    for (size_t i = 0, at = 0; status == CLI_DONE && i < p->moves.count; i++) {
+        struct vf_entry *e = merge_find_next(&p->next, &at, p->moves.v[i].path);
         if (needs_content(&p->moves.v[i])) {
             e->time_s = number;
             status = pack_file(&u, e);

@@ -47,20 +47,51 @@ void vf_format_hash(char out[VF_HASH_SIZE], uint64_t hash)
     (void)snprintf(out, VF_HASH_SIZE, "%016" PRIx64, hash);
 }
 
+/* A manifest has a million numbers, on which printf() would spend most of a deploy. */
+static char *vf_put_number(char *at, int64_t number)
+{
+    char digits[20];
+    size_t count = 0;
+    uint64_t rest = number < 0 ? -(uint64_t)number : (uint64_t)number;
+    do {
+        digits[count++] = (char)('0' + rest % 10);
+    } while ((rest /= 10) > 0);
+    *at++ = ' ';
+    *at = '-';
+    at += number < 0;
+    while (count > 0) {
+        *at++ = digits[--count];
+    }
+    return at;
+}
+
+static char *vf_put_hash(char *at, const char *hash)
+{
+    *at = ' ';
+    vf_set_hash(at + 1, hash[0] != '\0' ? hash : VF_ANY);
+    return at + strlen(at);
+}
+
 void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
+    const int64_t numbers[] = {e->mode,   e->uid,    e->gid,         e->size,
+                               e->time_s, e->offset, (int64_t)e->len};
     /* Version 0.4.0 reads only the first letter. */
-    char options[12];
-    (void)snprintf(options, sizeof(options), " %s%s%s%s%s%s%s", e->is_in_place ? "i" : "",
-                   e->is_tracked ? "t" : "", e->is_seed ? "s" : "", e->is_open ? "w" : "",
-                   e->is_text ? "a" : "", e->is_listed ? "l" : "", e->is_fill ? "n" : "");
-    (void)mu_buf_printf(
-        out,
-        "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
-        " %zu %s %s%s",
-        e->kind, e->is_extra ? "+" : "", e->mode, e->uid, e->gid, e->size, e->time_s,
-        e->offset, e->len, e->hash[0] != '\0' ? e->hash : VF_ANY,
-        e->was[0] != '\0' ? e->was : VF_ANY, options[1] != '\0' ? options : "");
+    static const char letters[] = "itswaln";
+    const bool options[] = {e->is_in_place, e->is_tracked, e->is_seed, e->is_open,
+                            e->is_text,     e->is_listed,  e->is_fill};
+    char head[256] = {e->kind, '+'}, *at = head + 1 + e->is_extra;
+    for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
+        at = vf_put_number(at, numbers[i]);
+    }
+    at = vf_put_hash(vf_put_hash(at, e->hash), e->was);
+    *at++ = ' ';
+    const char *first_option = at;
+    for (size_t i = 0; i < PLUG_COUNT_OF(options); i++) {
+        *at = letters[i];
+        at += options[i];
+    }
+    (void)mu_buf_append(out, head, (size_t)(at - head) - (at == first_option));
     const char *const texts[] = {"", e->path, e->target};
     for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
         (void)mu_buf_puts(out, texts[i] != NULL ? texts[i] : "");

@@ -29,8 +29,9 @@ void manifest_encode_announced(const struct merge_entries *plan,
                                const struct merge_entries *base,
                                struct mu_buf *out)
 {
-    for (size_t i = 0; i < plan->count; i++) {
-        const struct vf_entry *e = &plan->v[i], *sent = merge_find(base, e->path);
+    for (size_t i = 0, at = 0; i < plan->count; i++) {
+        const struct vf_entry *e = &plan->v[i],
+                              *sent = merge_find_next(base, &at, e->path);
         struct vf_entry line = finished_line(e);
         vf_set_hash(line.was, e->was);
         if (sent != NULL) {

@@ -61,6 +61,18 @@ struct vf_entry *merge_find(const struct merge_entries *list, const char *path)
     return i < list->count && is_equal(list->v[i].path, path) ? &list->v[i] : NULL;
 }
 
+struct vf_entry *
+merge_find_next(const struct merge_entries *list, size_t *io_at, const char *path)
+{
+    for (; *io_at < list->count; ++*io_at) {
+        int order = strcmp(list->v[*io_at].path, path);
+        if (order >= 0) {
+            return order == 0 ? &list->v[*io_at] : NULL;
+        }
+    }
+    return NULL;
+}
+
 const char *merge_path_above(const struct merge_paths *paths, const char *path)
 {
     for (size_t i = 0; i < paths->count; i++) {
@@ -473,9 +485,9 @@ bool merge_decide(struct merge *m)
     merge_sort(&m->listing);
     free(m->steps);
     m->steps = mu_xcalloc(m->target.count + 1, sizeof(*m->steps));
-    for (size_t i = 0; i < m->target.count; i++) {
-        m->steps[i].base = merge_find(&m->base, m->target.v[i].path);
-        m->steps[i].found = merge_find(&m->found, m->target.v[i].path);
+    for (size_t i = 0, base = 0, found = 0; i < m->target.count; i++) {
+        m->steps[i].base = merge_find_next(&m->base, &base, m->target.v[i].path);
+        m->steps[i].found = merge_find_next(&m->found, &found, m->target.v[i].path);
         m->steps[i].outcome = judge_path(m, i);
     }
     for (size_t i = 0; i < m->listed.count; i++) {

@@ -81,6 +81,9 @@ void merge_release(struct merge *m);
 void merge_sort(struct merge_entries *list);
 /* NULL if the list lacks the path. */
 struct vf_entry *merge_find(const struct merge_entries *list, const char *path);
+/* The same for a series of paths in ascending order. *io_at starts as 0. */
+struct vf_entry *
+merge_find_next(const struct merge_entries *list, size_t *io_at, const char *path);
 /* The first of `paths` that is `path` or a directory above it, or NULL. */
 const char *merge_path_above(const struct merge_paths *paths, const char *path);
 

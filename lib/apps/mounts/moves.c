@@ -28,8 +28,9 @@ static bool changes_executable(const struct vf_entry *e, const struct vf_entry *
 
 void moves_ask(struct merge *m)
 {
-    for (size_t i = 0; i < m->target.count; i++) {
-        const struct vf_entry *e = &m->target.v[i], *sent = merge_find(&m->base, e->path);
+    for (size_t i = 0, at = 0; i < m->target.count; i++) {
+        const struct vf_entry *e = &m->target.v[i],
+                              *sent = merge_find_next(&m->base, &at, e->path);
         if (sent != NULL && (!has_same_rights(e, sent) || changes_executable(e, sent))) {
             merge_ask(m, e->path);
         }

@@ -46,9 +46,9 @@ static bool may_delete(const struct placement *p, const struct vf_entry *sent)
 static void choose_target(struct placement *p)
 {
     struct merge *m = &p->merge;
-    for (size_t i = 0; i < p->snapshot.entries.count; i++) {
+    for (size_t i = 0, at = 0; i < p->snapshot.entries.count; i++) {
         struct vf_entry e = p->snapshot.entries.v[i];
-        const struct vf_entry *sent = merge_find(&m->base, e.path);
+        const struct vf_entry *sent = merge_find_next(&m->base, &at, e.path);
         /* Version 0.6.0 has sent a laptop's untracked files. They may go back with their
          * release, but must join no restored data. */
         e.is_fill |= p->about.is_inferred && !p->is_own && !e.is_tracked;
@@ -60,10 +60,10 @@ static void choose_target(struct placement *p)
             MU_VEC_PUSH(&m->target, e);
         }
     }
-    for (size_t i = 0; i < m->base.count; i++) {
+    for (size_t i = 0, at = 0; i < m->base.count; i++) {
         struct vf_entry e = m->base.v[i];
         m->base.v[i].is_seed &= !p->about.is_read_only;
-        if (merge_find(&p->snapshot.entries, e.path) != NULL) {
+        if (merge_find_next(&p->snapshot.entries, &at, e.path) != NULL) {
             continue;
         }
         e.is_fill = !may_delete(p, &e);
@@ -102,10 +102,9 @@ static int review_step(struct placement *p, size_t index, struct mu_error *err)
     struct merge_step *step = &p->merge.steps[index];
     const struct vf_entry *wanted = merge_find(&p->snapshot.entries, e->path);
     const char *hash = wanted != NULL ? wanted->hash : VF_ABSENT;
-    if (step->outcome == MERGE_NOTHING ||
-        (step->outcome == MERGE_WRITE &&
-         (!vf_is_content(e->hash) ||
-          (wanted != NULL && strcmp(hash, e->hash) == 0 && fld_has_content(wanted))))) {
+    if (step->outcome == MERGE_WRITE &&
+        (!vf_is_content(e->hash) ||
+         (wanted != NULL && strcmp(hash, e->hash) == 0 && fld_has_content(wanted)))) {
         return 0;
     }
     bool lacks_content = step->outcome == MERGE_WRITE;
@@ -134,7 +133,7 @@ static int make_plan(struct placement *p, struct mu_error *err)
     moves_ask(m);
     int rc = fld_merge(p->volume, m, err);
     for (size_t i = 0; rc == 0 && i < m->target.count; i++) {
-        rc = review_step(p, i, err);
+        rc = m->steps[i].outcome != MERGE_NOTHING ? review_step(p, i, err) : 0;
     }
     if (rc == 0) {
         moves_plan(m, &(struct moves_rules){.is_read_only = p->about.is_read_only},
@@ -245,13 +244,16 @@ static int run_orders(struct placement *p, int parts, bool syncs, struct mu_erro
         return mu_fail(err, rc, "%s", mu_strerror(rc));
     }
     for (size_t i = 0; rc == 0 && i < p->orders.count; i++) {
+        if (results[i] == 0) {
+            continue;
+        }
         struct vf_entry *e = merge_find(&p->merge.target, p->orders.v[i].path);
         /* These errors mean that the service has put something of its own in the way. */
         if (results[i] == -ESTALE || results[i] == -ENOTDIR || results[i] == -EMLINK ||
             results[i] == -EXDEV) {
             vf_set_hash(e->hash, e->was);
             rc = leave_alone(p, e->path, vf_reason(results[i]), err);
-        } else if (results[i] < 0) {
+        } else {
             rc = mu_fail(err, results[i], "'%.150s': %s", e->path, vf_reason(results[i]));
         }
     }

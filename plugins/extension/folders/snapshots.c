@@ -45,10 +45,10 @@ int fld_content_copy(struct fld_reader *r,
     char text[VF_HASH_SIZE];
     vf_format_hash(text, hash);
     if (strcmp(text, e->hash) != 0) {
-        return mu_fail(
-            err, -EIO,
-            "the copy of '%.150s' is damaged, or the file has changed during the upload",
-            e->path);
+        return mu_fail(err, -EIO,
+                       "'%.150s' has changed during the deploy, or its copy is damaged. "
+                       "Deploy again",
+                       e->path);
     }
     return 0;
 }
@@ -166,9 +166,9 @@ int fld_snapshot_add(struct fld_shelf *s,
                        .budget = fld_shelf_capacity(s),
                        .fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
     p.error = p.fd < 0 ? -errno : 0;
-    for (size_t i = 0; p.error == 0 && i < snapshot->entries.count; i++) {
+    for (size_t i = 0, at = 0; p.error == 0 && i < snapshot->entries.count; i++) {
         struct vf_entry *e = &snapshot->entries.v[i];
-        complete_entry(&p, e, merge_find(&known.entries, e->path));
+        complete_entry(&p, e, merge_find_next(&known.entries, &at, e->path));
     }
     if (p.error == 0 && p.size > 0 && (ftruncate(p.fd, p.size) < 0 || fsync(p.fd) < 0)) {
         p.error = -errno;
