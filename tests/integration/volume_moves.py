@@ -276,7 +276,7 @@ def commands_take_projects_services_and_names():
         backup = json.loads(c.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][0]["id"]
         restores("shop --backup=latest", "data logs media")
         restores("shop --backup=latest --detach", "", code=2)
-        check("restore /shop/volumes --backup" in restores("shop/db --backup=latest --force", "data"), "the command for the shared volumes is named")
+        check("name the project" in restores("shop/db --backup=latest --force", "data"), "the way to the shared volumes is named")
         restores("shop:data --backup=latest", "data")
         restores(f"shop --backup={backup}", "logs media")
         restores("shop/web --backup=latest", "", code=5)
