@@ -262,7 +262,6 @@ static int run_orders(struct cli_session *s,
         cli_error(s, "These volumes move one after the other, so leave out --detach.");
         return CLI_USAGE;
     }
-    cli_orders_warn_of_dropped(s, selection->rows, orders);
     struct cli_status_line line;
     json_auto_t *all = json_array();
     int status = CLI_DONE;

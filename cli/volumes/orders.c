@@ -12,7 +12,6 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/sources.h"
-#include "cli/volumes/titles.h"
 
 struct order_plan {
     struct cli_session *s;
@@ -308,27 +307,6 @@ static int plan_with_backups(const struct order_plan *p)
         return CLI_USAGE;
     }
     return status;
-}
-
-void cli_orders_warn_of_dropped(struct cli_session *s,
-                                const json_t *rows,
-                                const json_t *orders)
-{
-    size_t i;
-    const json_t *row;
-    json_array_foreach (rows, i, row) {
-        const json_t *order = cli_find(orders, "app", cli_text(row, "app"));
-        if (cli_is(row, "state", "dropped") && cli_is(order, "kind", "restore") &&
-            (json_object_get(order, "instance") == NULL ||
-             cli_is(order, "instance", cli_text(row, "instance")))) {
-            mu_auto_free char *title = cli_volume_title(row);
-            cli_hint(s,
-                     "Warning: Nothing mounts %s, so the restore deletes it. Its host "
-                     "retains it with the replaced data, and 'muster volume list' shows "
-                     "until when.",
-                     title);
-        }
-    }
 }
 
 int cli_orders_check_retention(struct cli_session *s, const json_t *order)

@@ -19,9 +19,5 @@ void cli_orders_insert(const json_t *apps, json_t *orders, json_t *order);
 /* An order's `force` also lets the leader replace data that the host would not keep.
  * Refuse that without --allow-data-loss. Returns the exit status. */
 int cli_orders_check_retention(struct cli_session *s, const json_t *order);
-/* `rows` are those of GET /muster/volumes. */
-void cli_orders_warn_of_dropped(struct cli_session *s,
-                                const json_t *rows,
-                                const json_t *orders);
 
 #endif

@@ -182,9 +182,6 @@ def commands_take_and_show_the_names_of_the_file():
     check("a part of the volume" in muster(HOST, "volume", "restore", "docs:./docs/site/deep", "--backup=latest", code=2), "a restore replaces no more than it was given")
     said = shop.compose("run", "--rm", "-v", f"./{os.path.relpath(here)}/out:/out", "app", "true")
     check("volume copy docs:./docs/out " in said, "the hint of a run has the name of the file", said)
-    shop.compose("up", "--wait")
-    check("Nothing mounts docs:./docs/out" in shop.compose("restore", "--backup=latest"), "the volume of a run blocks no restore")
-    wait(lambda: [v for v in HOST.get("/muster/volumes?app=/docs")["volumes"] if v["state"] == "kept" and "docs-out" in v["path"]], "the host retains that volume")
 
 
 def main():

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import re
+import shutil
 import socket
 import threading
 
@@ -145,6 +146,29 @@ def files_wait_for_a_migration_that_does_not_mount_them():
         shop.has_started("job1 web1 web2")
 
 
+def a_restore_serves_no_old_code():
+    with Cluster() as c:
+        shop = Shop(c)
+        (c.dir / "safe").mkdir()
+        shop.run(f"backup target add safe {c.dir}/safe", 0)
+        shop.services["web"]["x-muster"]["backup"] = {"to": "safe"}
+        shop.change()
+        shop.run(APPLY, 0)
+        put(shop.volume, {"upload": "visitor"})
+        shop.run("compose backup", 0)
+        shop.change(version="2")
+        shop.run(APPLY, 0)
+        shop.run("compose exec web rm upload", 0)
+        shop.run("compose restore --backup=latest", 0)
+        c.wait_running("/shop/web", 1)
+        check(shop.run("compose exec web cat version upload", 0) == "2visitor", "the data is the backup's, and the code is the release's")
+
+        shutil.rmtree(cluster.paths(c.dir, "*/replaced-files")[0])  # as on a new host
+        print(shop.run("compose restore --backup=latest", 1, "compose up"))
+        shop.run(APPLY, 0)
+        check(shop.run("compose exec web cat version upload", 0) == "2visitor", "the advice works")
+
+
 def a_directory_that_only_a_job_mounts_goes_back():
     with Cluster() as c:
         r = Repository(c, "shop")
@@ -186,5 +210,6 @@ def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
 if __name__ == "__main__":
     cluster.main(files_change_only_after_the_commit_and_need_no_client, files_wait_for_a_migration_that_does_not_mount_them,
                  a_deploy_lists_only_the_apps_and_volumes_of_its_project,
-                 *cluster.if_long(a_snapshot_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
+                 *cluster.if_long(a_restore_serves_no_old_code,
+                                  a_snapshot_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
                                   a_new_file_with_its_own_mount_is_there_before_the_mount, a_directory_that_only_a_job_mounts_goes_back))

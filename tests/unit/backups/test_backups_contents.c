@@ -115,9 +115,9 @@ static void a_switch_empties_no_volume_that_came_meanwhile(void **state)
     json_auto_t *kept = json_pack("{s:s}", "data", "1");
     json_auto_t *home = json_pack("{s:b,s:[{s:s},{s:s}]}", "made", true, "volumes",
                                   "name", "data", "name", "new");
-    assert_string_equal(bk_coverage_emptied(NULL, home, kept), "new");
+    assert_string_equal(bk_coverage_emptied(home, kept), "new");
     plug_set(home, HOME.lost, json_true());
-    assert_null(bk_coverage_emptied(NULL, home, kept));
+    assert_null(bk_coverage_emptied(home, kept));
 }
 
 int main(void)

@@ -424,9 +424,7 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
 /* The app may have got a volume since the restore began. */
 static void switch_to_restored(struct bk_operation *o, const json_t *homes)
 {
-    struct mu_app *app = bk_app(o->env, plug_get_text(o->record, OPERATION.app));
-    const char *emptied = bk_coverage_emptied(app, bk_home_of(o, homes), FACT(o, kept));
-    mu_app_unref(app);
+    const char *emptied = bk_coverage_emptied(bk_home_of(o, homes), FACT(o, kept));
     if (emptied != NULL && !plug_get_flag(o->record, OPERATION.emptyRest)) {
         fail_action(o, "the instance has got the volume '%s' meanwhile. Try again",
                     emptied);

@@ -367,15 +367,13 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
     return json_incref(carried);
 }
 
-const char *
-bk_coverage_emptied(const struct mu_app *app, const json_t *home, const json_t *kept)
+const char *bk_coverage_emptied(const json_t *home, const json_t *kept)
 {
     size_t i;
     const json_t *volume;
     json_array_foreach (plug_get(home, HOME.volumes), i, volume) {
         const char *name = plug_get_text(volume, VOLUME.name);
-        bool is_dropped = app != NULL && plug_disk_at(app, name) == NULL;
-        if (may_have_data(home) && !is_pin_volume(volume) && !is_dropped &&
+        if (may_have_data(home) && !is_pin_volume(volume) &&
             plug_text(kept, name)[0] == '\0') {
             return name;
         }

@@ -37,8 +37,7 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
                                  const struct bk_restore *r,
                                  struct mu_error *err);
 /* Lend the name of a volume that the switch to the `kept` ones would empty, or return
- * NULL. The volumes that `app` has dropped do not count. It may be NULL. */
-const char *
-bk_coverage_emptied(const struct mu_app *app, const json_t *home, const json_t *kept);
+ * NULL. */
+const char *bk_coverage_emptied(const json_t *home, const json_t *kept);
 
 #endif

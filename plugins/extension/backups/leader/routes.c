@@ -645,6 +645,31 @@ static int check_queue(const struct call *c,
                : 0;
 }
 
+/* The scheduler refuses this only when the operation has its turn. */
+static int
+check_not_dropped(const struct call *c, const json_t *homes, struct mu_error *err)
+{
+    size_t i, k;
+    const json_t *home, *volume;
+    int rc = 0;
+    struct mu_app *app = bk_app(c->env, c->app);
+    json_array_foreach (homes, i, home) {
+        json_array_foreach (plug_get(home, HOME.volumes), k, volume) {
+            const char *path = plug_get_text(volume, VOLUME.name);
+            if (rc == 0 && !plug_get_flag(home, HOME.lost) &&
+                plug_disk_at(app, path) == NULL) {
+                mu_auto_free char *name = bk_name_of_volume(c->env, c->app, path);
+                rc = mu_fail(err, MU_E_CONFLICT,
+                             "The instance would lose its dropped volume '%s'. Mount it "
+                             "again, or run \"muster volume delete '%s'\"",
+                             name, plug_get_text(volume, VOLUME.id));
+            }
+        }
+    }
+    mu_app_unref(app);
+    return rc;
+}
+
 /* Returns NULL after a failure. */
 static json_t *make_records(const struct call *c,
                             const json_t *wish,
@@ -736,6 +761,10 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     }
     int rc = resolve_wish(&c, wish, homes, &err);
     rc = rc < 0 ? rc : check_queue(&c, wish, homes, &err);
+    if (rc == 0 && plug_get_flag(wish, WISH.dryRun) &&
+        plug_has_text(wish, WISH.kind, "restore")) {
+        rc = check_not_dropped(&c, homes, &err);
+    }
     json_auto_t *records = rc == 0 ? make_records(&c, wish, homes, &err) : NULL;
     if (records == NULL) {
         bk_refuse(arg, x, err.code == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);

@@ -73,9 +73,7 @@ static bool may_replace(const struct site_search *x)
     struct home_row r;
     bool may = true;
     home_row_make(h, &r);
-    /* A restore must work in an emergency, so it lets the agent retain dropped volumes.
-     */
-    for (size_t i = 0; may && x->in->must_leave && i < r.row.volume_count; i++) {
+    for (size_t i = 0; may && i < r.row.volume_count; i++) {
         may = plug_disk_at(x->def, r.volumes[i].container_path) != NULL;
         if (!may) {
             (void)mu_buf_printf(
