@@ -17,6 +17,7 @@
 #include "cli/volumes/backups.h"
 #include "cli/volumes/orders.h"
 #include "cli/volumes/origins.h"
+#include "cli/volumes/snapshots.h"
 #include "cli/volumes/sources.h"
 #include "cli/volumes/titles.h"
 
@@ -291,6 +292,9 @@ static int run_orders(struct cli_session *s,
         cli_hint(s,
                  "A service is down while its volumes are on different hosts. To bring "
                  "them together, repeat the command with --to.");
+    }
+    if (status == CLI_DONE && waits && cli_find(orders, "kind", "restore") != NULL) {
+        status = cli_snapshots_confirm_restore(s, orders);
     }
     if (s->wants_json && json_array_size(all) > 0) {
         cli_print_json(s, json_pack("{s:O}", "operations", all));

@@ -8,11 +8,13 @@
 #include "apps/mounts/manifest.h"
 #include "base/alloc.h"
 #include "cli/connection/api.h"
+#include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/session.h"
 #include "cli/volumes/folder_plan.h"
+#include "cli/volumes/titles.h"
 #include "interfaces/folders.h"
 #include "kit/files.h"
 
@@ -360,6 +362,49 @@ void cli_snapshots_report(struct cli_session *s, const json_t *folders)
             cli_reply_release(&r);
         }
     }
+}
+
+/* ---- after a restore ---- */
+
+static int confirm_restored(struct cli_session *s, const json_t *volume)
+{
+    struct cli_reply r;
+    mu_auto_free char *title = cli_volume_title(volume);
+    int status = ask_to_follow(s, volume, &r);
+    if (r.status == 409 || cli_is(r.json, "state", "lacks")) {
+        cli_error(
+            s,
+            "%s has the data of the backup, but not the files of the current release. %s",
+            title,
+            r.status == 409 ? cli_text(r.json, "message")
+                            : "Its host has no copy of them.");
+        cli_hint(s, "Its services start when 'muster compose up -d' has sent them.");
+        status = CLI_FAILED;
+    } else if (cli_integer(r.json, "left_count") > 0) {
+        cli_hint(
+            s, "Note: %s has the files of the current release, except for these:", title);
+        name_left_files(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+int cli_snapshots_confirm_restore(struct cli_session *s, const json_t *orders)
+{
+    size_t i;
+    const json_t *volume;
+    json_auto_t *answer = NULL;
+    int status = cli_get(s, "/muster/volumes", &answer);
+    json_array_foreach (json_object_get(answer, "volumes"), i, volume) {
+        const char *owner = cli_text(volume, "app");
+        if (cli_find(orders, "app", owner) != NULL &&
+            cli_is_volume(volume, owner, cli_text(volume, "path")) &&
+            plug_compose_is_bind(cli_volume_row_kind(volume)) &&
+            confirm_restored(s, volume) != CLI_DONE) {
+            status = CLI_FAILED;
+        }
+    }
+    return status;
 }
 
 /* ---- after `muster app rollback` ---- */

@@ -22,6 +22,9 @@ int cli_snapshots_confirm(struct cli_session *s, const json_t *apps, const json_
 /* After a failure, wait until the folders match the stored definitions, and say which
  * files they have. */
 void cli_snapshots_report(struct cli_session *s, const json_t *folders);
+/* After restores, whose `orders` name the apps: have the release's files put in place, or
+ * say why that fails. Returns an exit status. */
+int cli_snapshots_confirm_restore(struct cli_session *s, const json_t *orders);
 /* An app has gone from the definition `before` to `after`. Returns whether its folders
  * have followed, and says so if not. */
 bool cli_snapshots_have_followed(struct cli_session *s,

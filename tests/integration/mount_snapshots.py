@@ -164,7 +164,7 @@ def a_restore_serves_no_old_code():
         check(shop.run("compose exec web cat version upload", 0) == "2visitor", "the data is the backup's, and the code is the release's")
 
         shutil.rmtree(cluster.paths(c.dir, "*/replaced-files")[0])  # as on a new host
-        print(shop.run("compose restore --backup=latest", 1, "compose up"))
+        shop.run("compose restore --backup=latest", 1, "compose up")
         shop.run(APPLY, 0)
         check(shop.run("compose exec web cat version upload", 0) == "2visitor", "the advice works")
 
