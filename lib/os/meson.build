@@ -1,7 +1,7 @@
 # The files of lib/ that the program `muster` needs. -Dclient_only=true compiles no others. tests/lint/client.py checks the list.
 client_lib_sources = []
 foreach folder, names : {
-    'apps': ['mounts/merge', 'mounts/parameters'],
+    'apps': ['mounts/manifest', 'mounts/merge', 'mounts/moves', 'mounts/parameters'],
     'backup': ['backup_file'],
     'base': ['alloc', 'arena', 'base64', 'buf', 'check', 'decimal', 'error', 'hash', 'json_writer', 'map', 'nearest', 'parse', 'text', 'time', 'units', 'utf8', 'vec'],
     'codec': ['json_tree', 'json_util'],

@@ -11,6 +11,7 @@
 
 #include "apps/applying/shelf_paths.h"
 #include "apps/mounts/manifest.h"
+#include "base/parse.h"
 #include "codec.h"
 #include "interfaces/folders.h"
 #include "kit/files.h"
@@ -287,9 +288,10 @@ static bool thin_pack(const char *path, int64_t pack, const struct extents *used
 /* The number behind the prefix, or 0. */
 static int64_t number_in(const char *name, const char *prefix)
 {
-    return strncmp(name, prefix, strlen(prefix)) == 0
-               ? strtoll(name + strlen(prefix), NULL, 10)
-               : 0;
+    int64_t number;
+    bool has = strncmp(name, prefix, strlen(prefix)) == 0 &&
+               mu_parse_i64(name + strlen(prefix), &number, NULL) == 0;
+    return has ? number : 0;
 }
 
 static bool is_needed(const struct fld_state *state, const char *name)
