@@ -6,7 +6,6 @@
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
-#include "cli/described.h"
 #include "cli/fields.h"
 #include "cli/output/service_name.h"
 #include "cli/session.h"
@@ -70,20 +69,13 @@ static bool is_under_way(const json_t *app)
     return cli_is(app, "action", "none") && json_object_get(app, "deployment") != NULL;
 }
 
-static bool stops_before_jobs(const struct cli_stack *stack, const json_t *row)
-{
-    const json_t *app =
-        cli_find(json_object_get(stack->group, "apps"), "id", cli_text(row, "id"));
-    return json_is_true(json_object_get(cli_description(app), "stopsBeforeJobs"));
-}
-
 static bool
 is_job_due(const struct cli_dry_runs *runs, const json_t *job, bool with_reruns)
 {
     const json_t *id = json_object_get(job, "id");
     bool reruns = with_reruns && json_object_get(json_object_get(job, "labels"),
                                                  CMP_LABEL_RERUN) != NULL;
-    bool has_stored_app = false, runs_anyway = false, interrupts = false;
+    bool has_stored_app = false;
     size_t i;
     const json_t *app;
     json_array_foreach (json_object_get(runs->diff, "apps"), i, app) {
@@ -91,17 +83,7 @@ is_job_due(const struct cli_dry_runs *runs, const json_t *job, bool with_reruns)
             cli_integer(app, "instances") > 0) {
             reruns = reruns && !is_under_way(app);
             has_stored_app = has_stored_app || !cli_is(app, "action", "create");
-            runs_anyway = runs_anyway || json_is_true(json_object_get(app, "runsJobs"));
-            interrupts = interrupts || (cli_is(app, "action", "none") &&
-                                        json_object_get(app, "runsAgain") == NULL &&
-                                        json_object_get(app, "deployment") == NULL &&
-                                        stops_before_jobs(runs->stack, app));
         }
-    }
-    /* An unchanged stop-first service must not run beside the job, and a mere repetition
-     * is not worth its stop. If another service needs the job, both wait for it. */
-    if (interrupts) {
-        reruns = runs_anyway;
     }
     return has_stored_app &&
            (reruns || lists_value(runs->owed, id) ||

@@ -119,21 +119,30 @@ static void read_overwrites(struct cli_folder_plan *p)
         const struct cli_option_value *given = &p->s->args.values.v[i];
         const char *path =
             given->option == CLI_OVERWRITE_PATH ? overwritten_path(p, given->text) : NULL;
-        const struct merge_entries scanned = scanned_entries(p);
-        const struct merge_entries *const lists[] = {&scanned, &p->sent};
-        for (size_t k = 0; path != NULL && k < MU_COUNT_OF(lists); k++) {
-            for (size_t at = 0; at < lists[k]->count; at++) {
-                const char *file = lists[k]->v[at].path;
-                if (rest_below(path, file) != NULL && !cli_scan_skips(p->folder, file) &&
-                    !cli_scan_only_fills(p->scan, p->folder, file)) {
-                    (void)json_object_set_new_nocheck(p->overwrites, given->text,
-                                                      json_true());
-                    break;
-                }
-            }
-        }
         if (path != NULL) {
             MU_VEC_PUSH(&p->merge.overwritten, path);
+        }
+    }
+}
+
+static bool names_released_file(const struct merge_entries *list, const char *path)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (!list->v[i].is_fill && rest_below(path, list->v[i].path) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_used_overwrites(struct cli_folder_plan *p)
+{
+    for (size_t i = 0; i < p->s->args.values.count; i++) {
+        const struct cli_option_value *given = &p->s->args.values.v[i];
+        const char *path =
+            given->option == CLI_OVERWRITE_PATH ? overwritten_path(p, given->text) : NULL;
+        if (path != NULL && names_released_file(&p->merge.target, path)) {
+            (void)json_object_set_new_nocheck(p->overwrites, given->text, json_true());
         }
     }
 }
@@ -268,6 +277,8 @@ static void choose_target(struct cli_folder_plan *p)
     }
     add_deletions(p);
     merge_sort(&p->merge.target);
+    merge_add_overwritten_logs(&p->merge);
+    note_used_overwrites(p);
     for (size_t i = 0, at = 0; i < p->sent.count; i++) {
         struct vf_entry e = p->sent.v[i];
         if (merge_find_next(&p->merge.target, &at, e.path) != NULL) {

@@ -91,7 +91,9 @@ static void advise_on_conflict(const struct cli_folder_plan *p,
     /* No hint may lead to a copy of a database without its log, or the other way round.
      */
     if (may_be_database) {
-        cli_hint(p->s, "If it is no part of a database, deploy with --overwrite=FILE.");
+        cli_hint(p->s, "If it is no part of a database, or if you mean to replace the "
+                       "database, deploy with --overwrite=FILE for the file and for each "
+                       "of its logs. An open file needs 'muster compose stop' first.");
         return;
     }
     const char *app = cli_text(p->folder, "app");

@@ -340,6 +340,10 @@ report_folder(struct cli_session *s, const json_t *folder, const struct cli_repl
         cli_hint(s, "The volume of %s has the files of this checkout.", name);
     } else {
         cli_hint(s, "The volume of %s has the files of the services' version.", name);
+        if (cli_has(&s->args, CLI_OVERWRITE_PATH)) {
+            cli_hint(s, "That does not undo --overwrite. 'muster volume copy --replaced' "
+                        "fetches the service's files.");
+        }
         name_left_files(s, r);
     }
 }

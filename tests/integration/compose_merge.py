@@ -1,10 +1,12 @@
 """A deploy does to a writable bind mount what `git pull` does. The tests play the service, with real databases in its volume. Run under with-dockerd."""
 import contextlib
 import os
+import pathlib
 import shlex
 import shutil
 import sqlite3
 import subprocess
+import tempfile
 
 import cluster
 from cluster import Cluster, check, wait
@@ -59,6 +61,12 @@ def rows(path):
         return [row for row, in db.execute("select name from orders")]
 
 
+def rows_of_copy(directory, name):
+    """Opening a database would empty its log."""
+    with tempfile.TemporaryDirectory() as scratch:
+        return rows(shutil.copytree(directory, pathlib.Path(scratch, "copy")) / name)
+
+
 def files_outside_git_fill_only_a_new_volume():
     with Cluster() as c:
         r = Site(c, {".gitignore": "*.jpg\nvendor\n", "app/index": "1", "app/server": "\0", "app/logo.jpg": "first", "app/vendor/lib": "1"}, sendIgnored=True)
@@ -93,8 +101,10 @@ def listed_paths_follow_the_release():
         shutil.rmtree(r.dir / "app/vendor")
         r.refuses("lists ./app/vendor")
         r.write("app/vendor/b", "2")
+        put(r.volume, {"vendor/__pycache__/b.pyc": ""})
         r.up("- vendor/a/old")
         check(texts(r.volume)["vendor/b"] == "2" and not (r.volume / "vendor/a").exists(), "a removed dependency is removed", texts(r.volume))
+        shutil.rmtree(r.volume / "vendor/__pycache__")
         r.run("app rollback shop/web", 0)
         has(texts(r.volume), first, "a rollback brings it back")
 
@@ -153,7 +163,8 @@ def sqlite_keeps_its_rows():
         served = connect(r.volume / "tracked.db", "order")
         r.run("app rollback shop/web", 0, "tracked.db stays")
         connect(r.dir / "app/tracked.db", "laptop").close()
-        r.refuses("open for writing", flags="--overwrite=./app")
+        for path in "./app", "./app/tracked.db":
+            r.refuses("open for writing", flags=f"--overwrite={path}")
         served.close()
         has(rows(r.volume / "tracked.db"), ["seed", "second seed", "order"], "neither a rollback nor a deploy replaces a database under its log")
 
@@ -166,7 +177,12 @@ def sqlite_keeps_its_rows():
         r.overwrite("./app/tracked.db")
         leave_log(r.volume / "tracked.db", "last order")
         connect(r.dir / "app/tracked.db", "again").close()
-        r.refuses("may have the service's newest data")
+        r.refuses("may have the service's newest data", flags="--overwrite=./app/tracked.db")
+        before = rows_of_copy(r.volume, "tracked.db")
+        r.overwrite(" --overwrite=".join(f"./app/tracked.db{log}" for log in ("", "-wal", "-shm")))
+        r.run("volume copy --replaced shop:./app ../overwritten", 0)
+        has([rows(r.volume / "tracked.db")[-1], rows(r.dir / "../overwritten/tracked.db")], ["again", before], "a database is replaced and retained as a whole")
+        leave_log(r.volume / "tracked.db", "last order")
         r.git("rm", "-f", "--cached", "app/tracked.db")
         r.write(".gitignore", "*.db\n")
 

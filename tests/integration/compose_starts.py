@@ -120,7 +120,6 @@ def a_service_with_a_lock_stops_for_its_migration(p):
     check(release("true", 4), "the migration gets the lock", p.said)
     p.wait("web", 3)
     check(p.lines("web") == ["1", "1", "4"], "the old version came back after the failure", p.lines("web"))
-    check(release("true", 4) and p.lines("web") == ["1", "1", "4"], "an unchanged project stops nothing", p.said)
 
 
 def visitors_never_get_new_code_on_the_old_schema(p):

@@ -225,6 +225,50 @@ static const char *find_database_of(struct merge *m, const char *path)
     return NULL;
 }
 
+/* Only a file's own name can undo an edit, or replace what may be a database. */
+static bool is_named_to_win(const struct merge *m, const struct vf_entry *target)
+{
+    bool is = false;
+    for (size_t i = 0; i < m->overwritten.count; i++) {
+        is |= is_equal(m->overwritten.v[i], target->path);
+    }
+    return is && !target->is_fill;
+}
+
+static bool is_log_name(const char *name, const char *database)
+{
+    const char *suffix = has_prefix(name, database) ? name + strlen(database) : "";
+    return strspn(suffix, LOG_SEPARATORS) > 0 && strchr(suffix, '/') == NULL;
+}
+
+void merge_add_overwritten_logs(struct merge *m)
+{
+    for (size_t i = 0; i < m->overwritten.count; i++) {
+        struct vf_entry log = no_entry;
+        log.path = m->overwritten.v[i];
+        for (size_t k = 0; k < m->overwritten.count; k++) {
+            const struct vf_entry *database = merge_find(&m->target, m->overwritten.v[k]);
+            if (database != NULL && is_named_to_win(m, database) &&
+                is_log_name(log.path, database->path) &&
+                merge_find(&m->base, log.path) == NULL &&
+                merge_find(&m->target, log.path) == NULL) {
+                MU_VEC_PUSH(&m->target, log);
+                merge_sort(&m->target);
+            }
+        }
+    }
+}
+
+static bool
+is_overwritten_with(const struct merge *m, const char *log, const char *database)
+{
+    const struct vf_entry *base = merge_find(&m->base, log),
+                          *target = merge_find(&m->target, log);
+    return target != NULL && is_named_to_win(m, target) &&
+           (base == NULL || !base->is_seed) &&
+           is_named_to_win(m, merge_find(&m->target, database));
+}
+
 /* The newest rows of a database can be in its log alone, and a killed service has no
  * open files. */
 static const char *find_log_of(struct merge *m, const char *path)
@@ -234,10 +278,9 @@ static const char *find_log_of(struct merge *m, const char *path)
     for (size_t i = first_from(&m->listing, path);
          i < m->listing.count && has_prefix(m->listing.v[i].path, path); i++) {
         const struct vf_entry *e = &m->listing.v[i];
-        const char *suffix = e->path + strlen(path);
-        if (e->kind == VF_FILE && strspn(suffix, LOG_SEPARATORS) > 0 &&
-            strchr(suffix, '/') == NULL && may_be_database(look_at(m, e->path)) &&
-            is_written_by_service(m, e->path)) {
+        if (e->kind == VF_FILE && is_log_name(e->path, path) &&
+            !is_overwritten_with(m, e->path, path) &&
+            may_be_database(look_at(m, e->path)) && is_written_by_service(m, e->path)) {
             return e->path;
         }
     }
@@ -248,7 +291,9 @@ typedef bool (*merge_test_cb)(const struct merge *m, const struct vf_entry *e);
 
 static bool is_foreign_file(const struct merge *m, const struct vf_entry *e)
 {
-    return e->kind != VF_DIRECTORY && merge_find(&m->base, e->path) == NULL;
+    /* Python writes its cache beside each dependency. */
+    return e->kind != VF_DIRECTORY && merge_find(&m->base, e->path) == NULL &&
+           strstr(e->path, "__pycache__/") == NULL;
 }
 
 static bool is_staying(const struct merge *m, const struct vf_entry *e)
@@ -298,22 +343,15 @@ static const char *present_version(const struct merge *m, size_t index)
     return is_deletion(target) || is_cleared ? VF_ABSENT : hash;
 }
 
-/* Only a file's own name can undo an edit, or replace what may be a database. */
-static bool is_named_to_win(const struct merge *m, const struct vf_entry *target)
-{
-    bool is = false;
-    for (size_t i = 0; i < m->overwritten.count; i++) {
-        is |= is_equal(m->overwritten.v[i], target->path);
-    }
-    return is && !target->is_fill;
-}
-
-/* The release changes the path, and its content shows no change of the service. */
+/* The release changes the path, and its content shows no change of the service, or the
+ * user overwrites it. Even then, a database goes only as a whole, and while it is closed.
+ */
 static enum merge_outcome
 guard_databases(struct merge *m, const struct vf_entry *target, struct merge_step *step)
 {
     const struct vf_entry *found = look_at(m, target->path);
-    if (found->is_open) {
+    bool wins = is_named_to_win(m, target);
+    if (found->is_open && (!wins || may_be_database(found))) {
         return MERGE_OPEN;
     }
     if (may_be_database(found) && (step->other = find_log_of(m, target->path)) != NULL) {
@@ -321,7 +359,8 @@ guard_databases(struct merge *m, const struct vf_entry *target, struct merge_ste
     }
     bool may_be_log =
         (vf_is_content(target->hash) && !target->is_text) || may_be_database(found);
-    if (may_be_log && (step->other = find_database_of(m, target->path)) != NULL) {
+    if (may_be_log && !wins &&
+        (step->other = find_database_of(m, target->path)) != NULL) {
         return MERGE_IS_LOG;
     }
     return MERGE_WRITE;
@@ -369,7 +408,7 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
         (step->other = find_below(m, target->path, is_staying)) != NULL) {
         return MERGE_NOT_EMPTY;
     }
-    return wins ? MERGE_WRITE : guard_databases(m, target, step);
+    return guard_databases(m, target, step);
 }
 
 /* Somebody will list `uploads` in order to import it. The next checkout has others. */

@@ -70,6 +70,9 @@ struct merge {
     MU_VEC(char *) texts;
 };
 
+/* Before the first merge_decide(): delete the service's files that `overwritten` names
+ * together with their database. */
+void merge_add_overwritten_logs(struct merge *m);
 /* Also look at this path, before the first merge_decide(). `path` is borrowed. */
 void merge_ask(struct merge *m, const char *path);
 /* Returns true if the steps are final, and false if there are new questions. */

@@ -73,6 +73,7 @@ static void choose_target(struct placement *p)
         MU_VEC_PUSH(&m->target, e);
     }
     merge_sort(&m->target);
+    merge_add_overwritten_logs(m);
 }
 
 static void list_paths(const struct mu_strings *paths, struct merge_paths *out)
@@ -152,9 +153,12 @@ static int retain_overwritten(const struct placement *p, struct mu_error *err)
     for (size_t i = 0; rc == 0 && i < p->moves.count; i++) {
         const struct vf_entry *e = &p->moves.v[i],
                               *sent = merge_find(&p->merge.base, e->path);
-        if (!vf_is_content(e->was) || strcmp(e->was, e->hash) == 0 ||
-            merge_path_above(&p->merge.overwritten, e->path) == NULL ||
-            (sent != NULL && strcmp(e->was, sent->hash) == 0)) {
+        const char *named = merge_path_above(&p->merge.overwritten, e->path);
+        /* An unchanged database is the base of its log. */
+        bool is_only_sent = named != NULL && strcmp(named, e->path) != 0 &&
+                            sent != NULL && strcmp(e->was, sent->hash) == 0;
+        if (named == NULL || is_only_sent || !vf_is_content(e->was) ||
+            strcmp(e->was, e->hash) == 0) {
             continue;
         }
         (void)mkdir(replaced, 0700); /* the copy fails without it */
@@ -217,7 +221,9 @@ static int write_parts(struct placement *p, int parts, bool syncs, struct mu_err
     size_t count = 0;
     for (size_t i = 0; rc == 0 && i < p->orders.count; i++) {
         struct vf_entry order = p->orders.v[i];
-        order.is_open = merge_path_above(&p->merge.overwritten, order.path) != NULL;
+        /* The merge has allowed that. */
+        const struct vf_entry *found = merge_find(&p->merge.found, order.path);
+        order.is_open = found != NULL && found->is_open;
         /* A new mode alone is not worth a failure. */
         if (order.kind == VF_FILE && !fld_has_content(&order)) {
             continue;

@@ -406,6 +406,7 @@ check_safety(const struct world *w, const struct volume *before, const struct ru
                        ((is_named(r, i) || is_below_named(w, r, i)) &&
                         r->tree->at[i].content != ABSENT));
         }
+        EXPECT(w, i, !(is_binary(old) && old.is_open));
         if (!is_named(r, i)) {
             check_changed_path(w, before, r, i);
         }
@@ -429,7 +430,8 @@ check_freedom(const struct world *w, const struct volume *before, const struct r
             is_beside_database |=
                 is_log_of(w, k, i) && is_binary(old) && is_binary(before->files.at[k]);
         }
-        if (is_harmless && (is_named(r, i) || (is_as_sent && !is_beside_database))) {
+        bool may_win = is_named(r, i) && !(is_binary(old) && is_beside_database);
+        if (is_harmless && (may_win || (is_as_sent && !is_beside_database))) {
             EXPECT(w, i, !merge_is_conflict(r->outcomes[i]));
         }
         /* What the release does not change is never in its way. */

@@ -483,6 +483,12 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     mu_app_unref(app);
     json_auto_t *lenders = bk_coverage_lenders(c->env, c->app);
     const char *lender = json_object_iter_key(json_object_iter(lenders));
+    if (!has_backup && lender != NULL && plug_get(wish, WISH.of) != NULL) {
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "%s has only shared volumes. Name the two projects instead of their services",
+            c->app);
+    }
     if (!has_backup && lender != NULL && !plug_has_text(wish, WISH.kind, "move")) {
         return mu_fail(err, MU_E_CONFLICT,
                        "%s has no field 'backup'. Its shared volumes are saved with %s, "

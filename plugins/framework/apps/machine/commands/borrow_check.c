@@ -214,8 +214,8 @@ int borrow_check_given_up(const struct scheduler *s,
             const struct sched_app *a = app_get(s, e->key);
             if (plug_borrows_from(a->def, h->app_id, NULL) && a->tasks.count > 0) {
                 return refuse_lender(MU_E_CONFLICT, h->app_id, a->id,
-                                     "its data cannot be replaced. Scale the app that "
-                                     "uses the volume to 0 first.",
+                                     "its data cannot be replaced. Stop it first, with "
+                                     "'muster compose stop' or by scaling it to 0.",
                                      o);
             }
         }
