@@ -53,6 +53,11 @@ static void explain_conflict(const struct cli_folder_plan *p, size_t index)
         cli_error(p->s, "%s may be a log, which would change the service's database %s.",
                   name, other);
         break;
+    case MERGE_IS_PART:
+        cli_error(p->s,
+                  "%s may belong to one database with %s, which the service has changed.",
+                  name, other);
+        break;
     case MERGE_NOT_EMPTY:
         cli_error(
             p->s,
@@ -87,7 +92,8 @@ static void advise_on_conflict(const struct cli_folder_plan *p,
                                const char *first,
                                bool may_be_database)
 {
-    cli_hint(p->s, "If such a file is the service's data, %s.", how_to_unsend(p, first));
+    cli_hint(p->s, "If such a file is the service's data, %s.%s", how_to_unsend(p, first),
+             may_be_database ? " Do that for all files of its database." : "");
     /* No hint may lead to a copy of a database without its log, or the other way round.
      */
     if (may_be_database) {

@@ -101,10 +101,11 @@ def listed_paths_follow_the_release():
         shutil.rmtree(r.dir / "app/vendor")
         r.refuses("lists ./app/vendor")
         r.write("app/vendor/b", "2")
-        put(r.volume, {"vendor/__pycache__/b.pyc": ""})
+        put(r.volume, {"vendor/__pycache__/b.pyc": "", "vendor/.cache/b": ""})
         r.up("- vendor/a/old")
         check(texts(r.volume)["vendor/b"] == "2" and not (r.volume / "vendor/a").exists(), "a removed dependency is removed", texts(r.volume))
-        shutil.rmtree(r.volume / "vendor/__pycache__")
+        for name in "__pycache__", ".cache":
+            shutil.rmtree(r.volume / "vendor" / name)
         r.run("app rollback shop/web", 0)
         has(texts(r.volume), first, "a rollback brings it back")
 
@@ -118,6 +119,9 @@ def listed_paths_follow_the_release():
 
         put(r.volume, {"vendor/cache": "service", "vendor/b": "service"})
         put(r.dir, {"app/vendor/c": "1"})
+        r.up()
+        r.run("app rollback shop/web", 0)
+        check(not (r.volume / "vendor/c").exists(), "a rollback removes a dependency beside the service's files")
         r.up()
         (r.dir / "app/vendor/c").unlink()
         r.refuses("--overwrite=./app/vendor")
@@ -231,6 +235,31 @@ def redis_keeps_its_keys():
             has((ask("get", "order"), (r.volume / "README").read_text()), ("real", "more data"), "the key stays, and the tracked file arrives")
 
 
+def a_rewritten_development_copy_replaces_no_redis_log():
+    def rewrite(place, key):
+        with redis(place) as ask:
+            ask("set", key, "1")
+            ask("bgrewriteaof")
+            wait(lambda: "aof_rewrite_in_progress:0" in ask("info", "persistence"), "Redis has rewritten its log")
+
+    for is_committed in False, True:
+        with Cluster() as c:
+            r = Site(c, {"app/README": "data", ".gitignore": "dump.rdb\n"})
+            rewrite(r.dir / "app", "seed")
+            if is_committed:
+                r.git("add", "-A")
+            r.up()
+            with redis(r.volume) as ask:
+                ask("set", "order", "real")
+            rewrite(r.dir / "app", "test")
+            r.write(".gitignore", "dump.rdb\n*.2.incr.aof\n")
+            r.git("add", "-A")
+            r.refuses("may belong to one database")
+            shutil.rmtree(r.dir / ".git")
+            (r.dir / "app/dump.rdb").unlink(missing_ok=True)
+            r.refuses("may belong to one database", flags="--new-origin")
+
+
 def a_run_sends_its_own_untracked_files():
     with Cluster() as c:
         r = Shop(c)
@@ -300,5 +329,5 @@ def a_directory_gets_its_owner():
 if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
-                 redis_keeps_its_keys, a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
+                 redis_keeps_its_keys, a_rewritten_development_copy_replaces_no_redis_log, a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
                  a_host_without_snapshots_gets_its_files_from_the_cli, a_directory_gets_its_owner)

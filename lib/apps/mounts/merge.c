@@ -287,13 +287,58 @@ static const char *find_log_of(struct merge *m, const char *path)
     return NULL;
 }
 
+/* The path up to the first separator in its name. */
+static char *stem_of(const char *path)
+{
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    name += strspn(name, ".");
+    return mu_xstrndup(path, (size_t)(name - path) + strcspn(name, LOG_SEPARATORS));
+}
+
+/* Fill m->used, unless it is about this directory already. */
+static void list_used_files(struct merge *m, const char *directory)
+{
+    if (m->used_directory != NULL && is_equal(m->used_directory, directory)) {
+        return;
+    }
+    mu_auto_free char *prefix = prefix_of(directory);
+    m->used_directory = own_text(m, mu_xstrdup(directory));
+    m->used.count = 0;
+    for (size_t i = first_from(&m->base, prefix);
+         i < m->base.count && has_prefix(m->base.v[i].path, prefix); i++) {
+        const struct vf_entry *sent = &m->base.v[i];
+        if (strchr(sent->path + strlen(prefix), '/') == NULL &&
+            !is_named_to_win(m, sent) && look_at(m, sent->path)->kind == VF_FILE &&
+            is_written_by_service(m, sent->path)) {
+            MU_VEC_PUSH(&m->used, sent->path);
+        }
+    }
+}
+
+/* Redis and LevelDB replace their files by others with new names. So a development copy
+ * can lack the one sent file to which the service has written, and still replace it. */
+static const char *find_used_part(struct merge *m, const char *path)
+{
+    mu_auto_free char *directory = directory_of(path), *stem = stem_of(path);
+    list_used_files(m, directory);
+    for (size_t i = 0; i < m->used.count; i++) {
+        const char *other = m->used.v[i];
+        if (!is_equal(other, path) &&
+            (may_be_database(look_at(m, other)) || is_log_name(other, stem))) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
 typedef bool (*merge_test_cb)(const struct merge *m, const struct vf_entry *e);
 
 static bool is_foreign_file(const struct merge *m, const struct vf_entry *e)
 {
-    /* Python writes its cache beside each dependency. */
-    return e->kind != VF_DIRECTORY && merge_find(&m->base, e->path) == NULL &&
-           strstr(e->path, "__pycache__/") == NULL;
+    /* Tools keep caches among dependencies, as in .cache and __pycache__. */
+    bool is_hidden = e->path[0] == '.' || strstr(e->path, "/.") != NULL ||
+                     strstr(e->path, "__pycache__/") != NULL;
+    return e->kind != VF_DIRECTORY && !is_hidden && merge_find(&m->base, e->path) == NULL;
 }
 
 static bool is_staying(const struct merge *m, const struct vf_entry *e)
@@ -362,6 +407,9 @@ guard_databases(struct merge *m, const struct vf_entry *target, struct merge_ste
     if (may_be_log && !wins &&
         (step->other = find_database_of(m, target->path)) != NULL) {
         return MERGE_IS_LOG;
+    }
+    if (may_be_log && !wins && (step->other = find_used_part(m, target->path)) != NULL) {
+        return MERGE_IS_PART;
     }
     return MERGE_WRITE;
 }
@@ -483,6 +531,25 @@ static void hold_deletions(struct merge *m)
     }
 }
 
+/* The text that lists the parts of a database must go on naming those that stay. */
+static void hold_lists_of_parts(struct merge *m)
+{
+    for (size_t i = 0; i < m->target.count; i++) {
+        if (m->steps[i].outcome != MERGE_IS_PART) {
+            continue;
+        }
+        mu_auto_free char *stem = stem_of(m->target.v[i].path);
+        for (size_t k = first_from(&m->target, stem);
+             k < m->target.count && has_prefix(m->target.v[k].path, stem); k++) {
+            if (m->steps[k].outcome == MERGE_WRITE &&
+                !is_named_to_win(m, &m->target.v[k]) &&
+                is_log_name(m->target.v[k].path, stem)) {
+                m->steps[k].outcome = MERGE_HELD;
+            }
+        }
+    }
+}
+
 /* ---- the next manifest ---- */
 
 static void record_step(struct merge *m, size_t index)
@@ -521,6 +588,7 @@ static void record_step(struct merge *m, size_t index)
 bool merge_decide(struct merge *m)
 {
     m->questions.count = 0;
+    m->used_directory = NULL;
     merge_sort(&m->listing);
     free(m->steps);
     m->steps = mu_xcalloc(m->target.count + 1, sizeof(*m->steps));
@@ -537,6 +605,7 @@ bool merge_decide(struct merge *m)
         return false;
     }
     hold_deletions(m);
+    hold_lists_of_parts(m);
     for (size_t i = 0; i < m->target.count; i++) {
         record_step(m, i);
     }
@@ -553,6 +622,7 @@ void merge_release(struct merge *m)
     MU_VEC_RELEASE(&m->asked);
     MU_VEC_RELEASE(&m->found);
     MU_VEC_RELEASE(&m->listing);
+    MU_VEC_RELEASE(&m->used);
     free(m->steps);
     m->steps = NULL;
 }

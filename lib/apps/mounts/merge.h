@@ -20,13 +20,14 @@ enum merge_outcome {
     MERGE_NOTHING,
     MERGE_WRITE, /* create, replace or delete. A directory is deleted only if it is empty
                   */
-    MERGE_HELD,  /* a deletion is skipped, because its directory has a conflict */
+    MERGE_HELD,  /* the change is skipped, because its directory has a conflict */
     /* Conflicts. The path and its entry in the manifest stay. */
-    MERGE_CHANGED,    /* the service has changed the path too */
-    MERGE_OPEN,       /* the service has the file open for writing */
-    MERGE_HAS_LOG,    /* the service has written `other`, which may be this file's log */
-    MERGE_IS_LOG,     /* the file may be a log of the service's database `other` */
-    MERGE_NOT_EMPTY,  /* a file would replace a directory that has `other` */
+    MERGE_CHANGED,   /* the service has changed the path too */
+    MERGE_OPEN,      /* the service has the file open for writing */
+    MERGE_HAS_LOG,   /* the service has written `other`, which may be this file's log */
+    MERGE_IS_LOG,    /* the file may be a log of the service's database `other` */
+    MERGE_IS_PART,   /* the file may belong with `other`, a sent file that has data now */
+    MERGE_NOT_EMPTY, /* a file would replace a directory that has `other` */
     MERGE_AMONG_DATA, /* a deletion below a listed path that has the service's `other` */
     MERGE_AMBIGUOUS,  /* the entry `is_fill`, and the volume is not new */
 };
@@ -67,6 +68,9 @@ struct merge {
     struct merge_step *steps;       /* one for each entry of `target` */
 
     struct merge_entries listing, asked;
+    /* The sent files of one directory that the service has changed or opened. */
+    const char *used_directory;
+    struct merge_paths used;
     MU_VEC(char *) texts;
 };
 

@@ -27,6 +27,7 @@ struct placement {
     struct fld_list manifest, snapshot;
     char manifest_hash[VF_HASH_SIZE];
     struct fld_about about;
+    struct merge_paths listed;
     struct merge merge;
     struct merge_entries moves, orders;
     struct mu_strings part_names;
@@ -39,7 +40,7 @@ struct placement {
 static bool may_delete(const struct placement *p, const struct vf_entry *sent)
 {
     return p->about.is_read_only || sent->is_tracked ||
-           (sent->is_listed && merge_path_above(&p->merge.listed, sent->path) != NULL) ||
+           (sent->is_listed && merge_path_above(&p->listed, sent->path) != NULL) ||
            (p->is_own && !sent->is_fill);
 }
 
@@ -128,7 +129,12 @@ static int make_plan(struct placement *p, struct mu_error *err)
     struct merge *m = &p->merge;
     m->base = p->manifest.entries;
     m->is_new = p->version->fills;
-    list_paths(&p->about.listed, &m->listed);
+    list_paths(&p->about.listed, &p->listed);
+    /* A rollback deletes only what a later snapshot has, and must remove a bad
+     * dependency. */
+    if (p->version->is_fresh || !p->is_own) {
+        m->listed = p->listed;
+    }
     list_paths(&p->version->overwritten, &m->overwritten);
     choose_target(p);
     moves_ask(m);
@@ -350,7 +356,7 @@ int fld_place(struct fld_shelf *s,
     }
     merge_release(&p.merge);
     MU_VEC_RELEASE(&p.merge.target);
-    MU_VEC_RELEASE(&p.merge.listed);
+    MU_VEC_RELEASE(&p.listed);
     MU_VEC_RELEASE(&p.merge.overwritten);
     MU_VEC_RELEASE(&p.moves);
     MU_VEC_RELEASE(&p.orders);

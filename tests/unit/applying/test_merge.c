@@ -336,6 +336,18 @@ static bool is_unsaved(const struct world *w, const struct volume *v, size_t i)
            strcmp(sent->was, e.hash) != 0;
 }
 
+/* Whether k is a sent file beside i that the service has changed or opened. */
+static bool
+is_used_sibling(const struct world *w, const struct volume *v, size_t k, size_t i)
+{
+    const struct vf_entry *sent = &v->manifest[k];
+    const struct vf_entry e = entry_of(w, k, v->files.at[k]);
+    return k != i && parent_of(w, k) == parent_of(w, i) && sent->path != NULL &&
+           is_file(v->files.at[k]) &&
+           (v->files.at[k].is_open ||
+            (strcmp(sent->hash, e.hash) != 0 && strcmp(sent->was, e.hash) != 0));
+}
+
 static void check_changed_path(const struct world *w,
                                const struct volume *before,
                                const struct run *r,
@@ -360,6 +372,10 @@ static void check_changed_path(const struct world *w,
             EXPECT(w, i,
                    !(is_log_of(w, i, k) && is_binary(before->files.at[k]) &&
                      (is_binary(old) || is_binary(now))));
+        }
+        if (is_used_sibling(w, before, k, i) && is_binary(before->files.at[k]) &&
+            !is_named(r, k)) {
+            EXPECT(w, i, !is_binary(old) && !is_binary(now));
         }
         /* An imported database is the service's, even before it has written to it. */
         if (before->files.at[k].author == BY_LAPTOP && is_binary(before->files.at[k]) &&
@@ -429,6 +445,8 @@ check_freedom(const struct world *w, const struct volume *before, const struct r
                                   (is_binary(old) || is_binary(goal));
             is_beside_database |=
                 is_log_of(w, k, i) && is_binary(old) && is_binary(before->files.at[k]);
+            is_beside_database |= !is_named(r, i) && is_used_sibling(w, before, k, i) &&
+                                  (is_binary(old) || is_binary(goal));
         }
         bool may_win = is_named(r, i) && !(is_binary(old) && is_beside_database);
         if (is_harmless && (may_win || (is_as_sent && !is_beside_database))) {
