@@ -438,6 +438,21 @@ static bool was_sent(const struct path_plan *p, const struct local_path *path)
     return was;
 }
 
+/* The path's files label in any stored service, or "". A hash of files has priority. */
+static const char *stored_files_label(struct path_plan *p, const struct local_path *path)
+{
+    const char *label = cmp_path_label(p, PLUG_LABEL_FILES, path), *found = "";
+    const json_t *const lists[] = {p->all->cluster->apps, p->all->cluster->jobs};
+    for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
+        const json_t *stored;
+        json_array_foreach (lists[k], i, stored) {
+            const char *hash = cli_text(json_object_get(stored, "labels"), label);
+            found = hash[0] != '\0' && !cmp_path_names_files(found) ? hash : found;
+        }
+    }
+    return found;
+}
+
 static void report_scan_error(struct path_plan *p, const struct local_path *path)
 {
     const char *error = cli_text(path->scan, "error"),
@@ -492,9 +507,11 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
         scan_path(p, path, true);
     }
     /* An ignored text that the file names, such as .env, is configuration. A service must
-     * not start with an empty one. An older version may have left it out. */
+     * not start with an empty one. An older version may have left it out, which only the
+     * label of a deployed service shows. */
     if (is_text && cmp_path_has_withheld(path) && !is_wished &&
-        (!path->has_volume || was_sent(p, path))) {
+        (!path->has_volume || was_sent(p, path) ||
+         stored_files_label(p, path)[0] == '\0')) {
         cmp_json_set(p->sends, path->key, json_true());
         scan_path(p, path, true);
     }
@@ -647,21 +664,6 @@ static const char *first_unsent_file(struct path_plan *p, const struct local_pat
     cmp_json_set(order, "skipsHashes", json_true());
     json_auto_t *scan = p->r->world->scan(p->r->world->arg, order);
     return mu_arena_strdup(&p->r->arena, cmp_path_first_content(scan));
-}
-
-/* The path's files label in any stored service, or "". A hash of files has priority. */
-static const char *stored_files_label(struct path_plan *p, const struct local_path *path)
-{
-    const char *label = cmp_path_label(p, PLUG_LABEL_FILES, path), *found = "";
-    const json_t *const lists[] = {p->all->cluster->apps, p->all->cluster->jobs};
-    for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
-        const json_t *stored;
-        json_array_foreach (lists[k], i, stored) {
-            const char *hash = cli_text(json_object_get(stored, "labels"), label);
-            found = hash[0] != '\0' && !cmp_path_names_files(found) ? hash : found;
-        }
-    }
-    return found;
 }
 
 /* A volume that is created for a further instance would start without the files. */

@@ -392,7 +392,9 @@ static void plan_kept(struct cli_folder_plan *p, struct vf_entry *e)
         p->scan->tracked != NULL ? e->is_seed && !e->is_extra : !e->is_seed;
     bool is_expected = e->is_tracked || is_listed_path(p, e->path) ||
                        (was_released && p->scan->file_count > 0);
-    if (is_expected && v != NULL && !is_gone && v->kind != VF_DIRECTORY) {
+    /* No note may invite the deletion of what the service uses. */
+    if (is_expected && v != NULL && is_hash(v->hash, e->was) && !v->is_open &&
+        v->kind != VF_DIRECTORY) {
         MU_VEC_PUSH(&p->leftovers, *e);
     }
     if (p->scan->tracked == NULL) {

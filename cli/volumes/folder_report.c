@@ -82,6 +82,9 @@ static const char *how_to_unsend(const struct cli_folder_plan *p, const char *pa
     if (merge_path_above(&p->merge.listed, path) != NULL) {
         return "remove its path from 'sendIgnored', and have git ignore it";
     }
+    if (json_object_get(p->scan->ignored, path) != NULL) {
+        return "set the mount option 'sendIgnored: false'";
+    }
     return cli_is(p->folder, "only", "")
                ? "run 'git rm --cached' for it, and add it to .gitignore"
                : "run 'git rm --cached' for it, add it to .gitignore, and set the mount "
@@ -247,7 +250,11 @@ static void say_moves(const struct cli_folder_plan *p)
     size_t count = 0;
     for (size_t i = 0; i < p->moves.count; i++) {
         const struct vf_entry *e = &p->moves.v[i];
-        if (p->s->is_brief && strcmp(e->hash, VF_ABSENT) != 0) {
+        /* git shows neither other versions of ignored files, nor what is overwritten. */
+        bool is_unseen = vf_is_content(e->was) &&
+                         (json_object_get(p->scan->ignored, e->path) != NULL ||
+                          merge_path_above(&p->merge.overwritten, e->path) != NULL);
+        if (p->s->is_brief && strcmp(e->hash, VF_ABSENT) != 0 && !is_unseen) {
             continue;
         }
         /* A directory goes without saying if the next line is about a path in it. */

@@ -326,7 +326,7 @@ int cli_snapshots_confirm(struct cli_session *s, const json_t *apps, const json_
 static void
 report_folder(struct cli_session *s, const json_t *folder, const struct cli_reply *r)
 {
-    const char *name = cli_text(folder, "folder");
+    const char *name = cli_text(folder, "source");
     if (!cli_reply_is_good(r) && !keeps_no_files(r)) {
         cli_hint(s, "It is not known which files of %s the services have. %s", name,
                  cli_text(r->json, "message"));

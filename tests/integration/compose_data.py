@@ -523,6 +523,11 @@ def an_ignored_configuration_file_arrives():
         r.write("rule", "deny all")
         r.up()
         has(r.seen_by("web"), "deny all", "a change arrives too")
+        r.run("compose down -v", 0)
+        for text in "allow", "deny all":
+            r.write("rule", text)
+            r.up()
+            has(r.seen_by("web"), text, "also after the services were removed")
         tasks = c.get("/v2/apps/shop/web")["app"]["tasks"]
         (r.dir / "rule").unlink()
         r.up()

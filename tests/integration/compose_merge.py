@@ -189,6 +189,9 @@ def sqlite_keeps_its_rows():
         leave_log(r.volume / "tracked.db", "last order")
         r.git("rm", "-f", "--cached", "app/tracked.db")
         r.write(".gitignore", "*.db\n")
+        r.write("app/server", "\0")
+        r.git("add", "app/server")
+        r.up()  # A program is no part of the database beside it.
 
         for place in r.volume, r.dir / "app":
             connect(place / "ignored.db", place.name).close()
@@ -251,6 +254,10 @@ def a_rewritten_development_copy_replaces_no_redis_log():
             r.up()
             with redis(r.volume) as ask:
                 ask("set", "order", "real")
+            if is_committed:
+                with redis(r.dir / "app") as ask:
+                    ask("set", "order", "test")
+                r.refuses("The service has changed", flags="--overwrite=./app")
             rewrite(r.dir / "app", "test")
             r.write(".gitignore", "dump.rdb\n*.2.incr.aof\n")
             r.git("add", "-A")

@@ -287,12 +287,39 @@ static const char *find_log_of(struct merge *m, const char *path)
     return NULL;
 }
 
-/* The path up to the first separator in its name. */
+/* The path up to the first separator in its name, without a number at the end. The parts
+ * of one database have the same stem, as in log.1.aof and log.2.rdb, or 03.log and
+ * 05.ldb. */
 static char *stem_of(const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
     name += strspn(name, ".");
-    return mu_xstrndup(path, (size_t)(name - path) + strcspn(name, LOG_SEPARATORS));
+    size_t len = strcspn(name, LOG_SEPARATORS);
+    while (len > 0 && name[len - 1] >= '0' && name[len - 1] <= '9') {
+        len--;
+    }
+    return mu_xstrndup(path, (size_t)(name - path) + len);
+}
+
+static bool has_stem(const char *path, const char *stem)
+{
+    mu_auto_free char *own = stem_of(path);
+    return is_equal(own, stem);
+}
+
+/* Whether a text may be the log of a database, as that of Redis is. */
+static bool has_binary_part(const struct merge *m, const char *path)
+{
+    mu_auto_free char *stem = stem_of(path);
+    for (size_t i = first_from(&m->target, stem);
+         i < m->target.count && has_prefix(m->target.v[i].path, stem); i++) {
+        const struct vf_entry *e = &m->target.v[i];
+        if (e->kind == VF_FILE && !e->is_text && !is_deletion(e) &&
+            !is_equal(e->path, path) && has_stem(e->path, stem)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Fill m->used, unless it is about this directory already. */
@@ -307,7 +334,9 @@ static void list_used_files(struct merge *m, const char *directory)
     for (size_t i = first_from(&m->base, prefix);
          i < m->base.count && has_prefix(m->base.v[i].path, prefix); i++) {
         const struct vf_entry *sent = &m->base.v[i];
-        if (strchr(sent->path + strlen(prefix), '/') == NULL &&
+        const struct vf_entry *target = merge_find(&m->target, sent->path);
+        bool has_left = target == NULL || target->is_fill || is_deletion(target);
+        if (has_left && strchr(sent->path + strlen(prefix), '/') == NULL &&
             !is_named_to_win(m, sent) && look_at(m, sent->path)->kind == VF_FILE &&
             is_written_by_service(m, sent->path)) {
             MU_VEC_PUSH(&m->used, sent->path);
@@ -323,8 +352,7 @@ static const char *find_used_part(struct merge *m, const char *path)
     list_used_files(m, directory);
     for (size_t i = 0; i < m->used.count; i++) {
         const char *other = m->used.v[i];
-        if (!is_equal(other, path) &&
-            (may_be_database(look_at(m, other)) || is_log_name(other, stem))) {
+        if (!is_equal(other, path) && has_stem(other, stem)) {
             return other;
         }
     }
@@ -448,7 +476,8 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
             return MERGE_NOTHING;
         }
         if (target->is_fill || !step->found->is_text ||
-            merge_path_above(&m->overwritten, target->path) == NULL) {
+            merge_path_above(&m->overwritten, target->path) == NULL ||
+            has_binary_part(m, target->path)) {
             return MERGE_CHANGED;
         }
     }
@@ -543,7 +572,7 @@ static void hold_lists_of_parts(struct merge *m)
              k < m->target.count && has_prefix(m->target.v[k].path, stem); k++) {
             if (m->steps[k].outcome == MERGE_WRITE &&
                 !is_named_to_win(m, &m->target.v[k]) &&
-                is_log_name(m->target.v[k].path, stem)) {
+                has_stem(m->target.v[k].path, stem)) {
                 m->steps[k].outcome = MERGE_HELD;
             }
         }

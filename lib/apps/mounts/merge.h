@@ -68,7 +68,8 @@ struct merge {
     struct merge_step *steps;       /* one for each entry of `target` */
 
     struct merge_entries listing, asked;
-    /* The sent files of one directory that the service has changed or opened. */
+    /* The sent files of one directory that the service has changed or opened, and that
+     * the release lacks. */
     const char *used_directory;
     struct merge_paths used;
     MU_VEC(char *) texts;

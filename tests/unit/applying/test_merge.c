@@ -3,6 +3,8 @@
  * between. Any merge may crash after any of its changes. */
 #include "cm.h"
 
+#include <ctype.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -336,13 +338,25 @@ static bool is_unsaved(const struct world *w, const struct volume *v, size_t i)
            strcmp(sent->was, e.hash) != 0;
 }
 
-/* Whether k is a sent file beside i that the service has changed or opened. */
+static size_t length_of_stem(const char *path)
+{
+    size_t len = strcspn(path, "-.");
+    while (len > 0 && isdigit((unsigned char)path[len - 1])) {
+        len--;
+    }
+    return len;
+}
+
+/* Whether k is a sent file with the stem of i that the service has changed or opened. */
 static bool
 is_used_sibling(const struct world *w, const struct volume *v, size_t k, size_t i)
 {
     const struct vf_entry *sent = &v->manifest[k];
     const struct vf_entry e = entry_of(w, k, v->files.at[k]);
-    return k != i && parent_of(w, k) == parent_of(w, i) && sent->path != NULL &&
+    size_t len = length_of_stem(w->names[i]);
+    return k != i && len == length_of_stem(w->names[k]) &&
+           strncmp(w->names[i], w->names[k], len) == 0 &&
+           parent_of(w, k) == parent_of(w, i) && sent->path != NULL &&
            is_file(v->files.at[k]) &&
            (v->files.at[k].is_open ||
             (strcmp(sent->hash, e.hash) != 0 && strcmp(sent->was, e.hash) != 0));
@@ -373,8 +387,8 @@ static void check_changed_path(const struct world *w,
                    !(is_log_of(w, i, k) && is_binary(before->files.at[k]) &&
                      (is_binary(old) || is_binary(now))));
         }
-        if (is_used_sibling(w, before, k, i) && is_binary(before->files.at[k]) &&
-            !is_named(r, k)) {
+        if (is_used_sibling(w, before, k, i) && r->tree->at[k].content == ABSENT &&
+            is_binary(before->files.at[k]) && !is_named(r, k)) {
             EXPECT(w, i, !is_binary(old) && !is_binary(now));
         }
         /* An imported database is the service's, even before it has written to it. */
@@ -446,6 +460,8 @@ check_freedom(const struct world *w, const struct volume *before, const struct r
             is_beside_database |=
                 is_log_of(w, k, i) && is_binary(old) && is_binary(before->files.at[k]);
             is_beside_database |= !is_named(r, i) && is_used_sibling(w, before, k, i) &&
+                                  (r->tree->at[k].content == ABSENT ||
+                                   r->tree->at[k].author == BY_LAPTOP) &&
                                   (is_binary(old) || is_binary(goal));
         }
         bool may_win = is_named(r, i) && !(is_binary(old) && is_beside_database);
