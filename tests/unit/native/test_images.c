@@ -502,6 +502,25 @@ static void images_that_nobody_uses_can_be_removed(void **state)
     assert_string_equal(take_log(x), "inspect copy unpack ");
 }
 
+static void a_failed_removal_is_tried_again(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a, pruned = {0};
+    mu_auto_free char *work = mu_xasprintf("%s/images/work", x->work_dir);
+    mu_auto_free char *away = mu_xasprintf("%s/images/away", x->work_dir);
+    get_now(x, "c1", &a);
+    release(x, "c1");
+    wait_for_clean_work(x);
+    assert_int_equal(rename(work, away), 0);
+    nat_images_prune(x->s, NULL, on_pruned, &pruned);
+    kit_wait(x->k, &pruned.done);
+    assert_true(pruned.status < 0);
+    assert_int_equal(rename(away, work), 0);
+    prune(x, NULL);
+    assert_false(exists(a.rootfs));
+    wait_for_clean_work(x);
+}
+
 static void an_excluded_tag_protects_the_image_that_was_pinned_for_it(void **state)
 {
     struct fixture *x = *state;
@@ -682,6 +701,7 @@ int main(void)
         TEST(a_running_pull_is_not_mistaken_for_a_stalled_pull),
         TEST(a_wait_can_be_cancelled_at_every_moment),
         TEST(images_that_nobody_uses_can_be_removed),
+        TEST(a_failed_removal_is_tried_again),
         TEST(an_excluded_tag_protects_the_image_that_was_pinned_for_it),
         TEST(a_repair_keeps_the_files_that_a_container_uses),
         TEST(a_deleted_layer_is_pulled_again),

@@ -100,6 +100,7 @@ static void remove_one(struct nat_collector *c)
         nat_store_remove(c->s, c->removing, on_removed, c);
         return;
     }
+    nat_store_sweep(c->s);
     if (!c->has_warned && nat_store_may_remove(c->s)) {
         /* Log this once, not at every measurement. */
         host->log(host, MU_WARN,

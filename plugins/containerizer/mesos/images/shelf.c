@@ -20,6 +20,8 @@
 #define FILE_SIZE_MAX (4u << 20)
 /* Links point from names/ and uses/ to "../images/DIGEST". */
 #define LINK_PREFIX "../images/"
+/* Entries of work/ with this prefix only wait for their deletion. */
+#define CONDEMNED_PREFIX "gone-"
 
 static int fail(const char *what, const char *path, struct mu_error *err)
 {
@@ -172,7 +174,9 @@ static void
 on_leftover(const struct nat_shelf *shelf, const char *path, const char *name, void *arg)
 {
     (void)shelf;
-    (void)name;
+    if (strncmp(name, CONDEMNED_PREFIX, strlen(CONDEMNED_PREFIX)) == 0) {
+        return; /* the next sweep lists it */
+    }
     /* If the agent died inside point(), the temporary link work/link may be left. Remove
      * that link at once, and not in the background, because point() uses the same name
      * again. */
@@ -375,29 +379,31 @@ on_old_name(const struct nat_shelf *shelf, const char *path, const char *name, v
     }
 }
 
+/* Move an image or a layer into work/. A new directory would need a block of the disk,
+ * and a short name fits into the block that work/ has. */
+static int condemn(const struct nat_shelf *shelf, const char *path, struct mu_error *err)
+{
+    struct stat st;
+    if (lstat(path, &st) < 0) {
+        return fail("remove", path, err);
+    }
+    mu_auto_free char *to = plug_format("%s/work/" CONDEMNED_PREFIX "%llx", shelf->dir,
+                                        (unsigned long long)st.st_ino);
+    return rename(path, to) < 0 ? fail("remove", path, err) : 0;
+}
+
 int nat_shelf_take(const struct nat_shelf *shelf,
                    const char *digest,
-                   char **out_dir,
                    struct mu_error *err)
 {
-    char *dir = NULL;
     struct removal r = {.digest = digest};
-    int rc = nat_shelf_make_work(shelf, &dir, err);
-    if (dir == NULL) {
+    mu_auto_free char *path = path_of(shelf, "images", digest);
+    int rc = condemn(shelf, path, err);
+    if (rc < 0 && rc != -ENOENT) {
         return rc;
     }
-    char *path = path_of(shelf, "images", digest);
-    /* The new directory is empty, so rename() replaces it with the image. */
-    if (rename(path, dir) < 0) {
-        rc = fail("remove", path, err);
-        (void)rmdir(dir); /* at worst, it is a leftover */
-        free(dir);
-    } else {
-        *out_dir = dir;
-        rc = each(shelf, "names", on_old_name, &r, err);
-    }
-    free(path);
-    return rc;
+    (void)each(shelf, "names", on_old_name, &r, NULL); /* see on_old_name() */
+    return 0;
 }
 
 /* ---- layers ---- */
@@ -460,28 +466,49 @@ static bool has_key(const struct mu_strings *keys, const char *key)
 
 static int take_layers(const struct nat_shelf *shelf,
                        const struct mu_strings *keys,
-                       char **dir,
                        struct mu_error *err)
 {
     mu_auto_free char *images = path_of(shelf, "images", "");
-    mu_auto_free char *layers = path_of(shelf, "layers", "");
     /* After a power cut, a removed image must not come back without its layers. */
     int rc = sync_folder(images, err);
-    if (rc == 0 && *dir == NULL) {
-        rc = nat_shelf_make_work(shelf, dir, err);
-    }
     for (size_t i = 0; rc == 0 && i < keys->count; i++) {
-        mu_auto_free char *from = nat_shelf_layer_dir(shelf, keys->v[i]);
-        mu_auto_free char *to = plug_format("%s/%s", *dir, keys->v[i]);
-        rc = rename(from, to) < 0 ? fail("remove", from, err) : 0;
+        mu_auto_free char *path = nat_shelf_layer_dir(shelf, keys->v[i]);
+        rc = condemn(shelf, path, err);
     }
-    /* A layer must not come back either, because its files are deleted next. */
-    return rc < 0 ? rc : sync_folder(layers, err);
+    return rc;
+}
+
+static void on_work_entry(const struct nat_shelf *shelf,
+                          const char *path,
+                          const char *name,
+                          void *arg)
+{
+    (void)shelf;
+    if (strncmp(name, CONDEMNED_PREFIX, strlen(CONDEMNED_PREFIX)) == 0) {
+        mu_strings_add(arg, path);
+    }
+}
+
+static int list_condemned(const struct nat_shelf *shelf,
+                          struct mu_strings *out,
+                          struct mu_error *err)
+{
+    int rc = each(shelf, "work", on_work_entry, out, err);
+    /* After a power cut, nothing must come back with a part of its files deleted. */
+    static const char *const sources[] = {"images", "layers"};
+    for (size_t i = 0; rc == 0 && out->count > 0 && i < PLUG_COUNT_OF(sources); i++) {
+        mu_auto_free char *path = path_of(shelf, sources[i], "");
+        rc = sync_folder(path, err);
+    }
+    if (rc < 0) {
+        mu_strings_release(out);
+    }
+    return rc;
 }
 
 int nat_shelf_sweep(const struct nat_shelf *shelf,
                     const struct mu_strings *held,
-                    char **dir,
+                    struct mu_strings *out_dirs,
                     struct mu_error *err)
 {
     struct nat_layer_list listed = {0};
@@ -498,12 +525,13 @@ int nat_shelf_sweep(const struct nat_shelf *shelf,
         }
     }
     if (unused.count > 0) {
-        rc = take_layers(shelf, &unused, dir, err);
+        rc = take_layers(shelf, &unused, err);
     }
     mu_strings_release(&unused);
     mu_strings_release(&all);
     nat_layer_list_release(&listed);
-    return rc;
+    int list_rc = list_condemned(shelf, out_dirs, rc < 0 ? NULL : err);
+    return rc < 0 ? rc : list_rc;
 }
 
 /* Find the directories that a container of this image mounts. */

@@ -50,12 +50,12 @@ MU_NODISCARD int nat_shelf_add_layer(const struct nat_shelf *shelf,
 MU_NODISCARD int nat_shelf_list_layers(const struct nat_shelf *shelf,
                                        struct nat_layer_list *out,
                                        struct mu_error *err);
-/* Move the layers that no image lists into a directory in work/, except the `held` keys.
- * If *dir is NULL, that directory is created when needed. The caller removes *dir and
- * frees the path, also after an error. */
+/* Move the layers that no image lists into work/, except the `held` keys. *out_dirs gets
+ * the paths of all removed images and layers whose files still exist, also from earlier
+ * calls. The caller deletes these directories, also after an error. */
 MU_NODISCARD int nat_shelf_sweep(const struct nat_shelf *shelf,
                                  const struct mu_strings *held,
-                                 char **dir,
+                                 struct mu_strings *out_dirs,
                                  struct mu_error *err);
 
 /* Move an image from `dir` into images/. It is no error if images/ already has the
@@ -84,12 +84,10 @@ MU_NODISCARD int nat_shelf_use(const struct nat_shelf *shelf,
 void nat_shelf_unuse(const struct nat_shelf *shelf,
                      const char *container,
                      const char *digest);
-/* Move an image into work/, and remove its names. The caller removes *out_dir, and frees
- * the path. */
-MU_NODISCARD int nat_shelf_take(const struct nat_shelf *shelf,
-                                const char *digest,
-                                char **out_dir,
-                                struct mu_error *err);
+/* Move an image into work/, and remove its names. This needs no free space. After an
+ * error, nothing has changed. Call nat_shelf_sweep() next. */
+MU_NODISCARD int
+nat_shelf_take(const struct nat_shelf *shelf, const char *digest, struct mu_error *err);
 
 /* Read a whole file of an image. The caller frees *out. */
 MU_NODISCARD int

@@ -23,6 +23,9 @@ struct nat_store_change {
     struct mu_pairs new_layers;
     struct mu_strings layer_dirs; /* of a used image */
     struct mu_strings held;       /* the keys that a sweep spares */
+    struct mu_strings garbage;    /* directories to delete */
+    struct mu_strings old_names;  /* of an image that is being removed */
+    bool is_image_kept;           /* its removal has failed */
     int code;
     struct mu_error err;
 
@@ -50,6 +53,8 @@ static void change_free(struct nat_store_change *c)
     mu_pairs_release(&c->new_layers);
     mu_strings_release(&c->layer_dirs);
     mu_strings_release(&c->held);
+    mu_strings_release(&c->garbage);
+    mu_strings_release(&c->old_names);
     free(c->dir);
     free(c->names[0]);
     free(c->names[1]);
@@ -57,7 +62,6 @@ static void change_free(struct nat_store_change *c)
 }
 
 static void start_change(struct nat_store *s);
-static void begin_sweep(struct nat_store *s);
 
 static void on_change_over(void *arg)
 {
@@ -117,7 +121,7 @@ int nat_store_open(struct nat_store *s,
     }
     mu_strings_release(&leftovers);
     /* The last agent may have died between the change of an image and of its layers. */
-    begin_sweep(s);
+    nat_store_sweep(s);
     return 0;
 }
 
@@ -225,7 +229,7 @@ void nat_store_let_go(struct nat_store *s, const struct nat_layers *layers)
         s->held.v[at] = s->held.v[--s->held.count];
     }
     /* A layer may have lost its last image while it was held. */
-    begin_sweep(s);
+    nat_store_sweep(s);
 }
 
 bool nat_store_pin(struct nat_store *s, const char *digest)
@@ -350,7 +354,7 @@ static void on_discarded(void *arg, int status, const char *text)
     const struct mu_host *host = c->s->n->host;
     if (status < 0 && !c->s->n->is_stopping) {
         host->log(host, MU_WARN, "files of an image cannot be removed", "dir=%s error=%s",
-                  c->dir, text);
+                  c->garbage.v[0], text);
     }
     if (c->cb != NULL) {
         c->cb(c->arg, status, text);
@@ -358,11 +362,17 @@ static void on_discarded(void *arg, int status, const char *text)
     change_free(c);
 }
 
-/* Remove a directory in work/ with rm, which copes with every tree. c is not put into the
+/* Remove directories in work/ with rm, which copes with every tree. c is not put into the
  * queue of changes. It only holds the callback's data. */
 static void discard(struct nat_store_change *c)
 {
-    const char *const argv[] = {"rm", "-rf", "--one-file-system", "--", c->dir, NULL};
+    static const char *const command[] = {"rm", "-rf", "--one-file-system", "--"};
+    mu_auto_free const char **argv =
+        plug_alloc(sizeof(command) + (c->garbage.count + 1) * sizeof(*argv));
+    memcpy(argv, command, sizeof(command));
+    for (size_t i = 0; i < c->garbage.count; i++) {
+        argv[PLUG_COUNT_OF(command) + i] = c->garbage.v[i];
+    }
     const struct nat_tool_ask ask = {.dir = c->s->shelf.dir, .argv = argv};
     (void)nat_tool_start(c->s->n, &ask, on_discarded, c);
 }
@@ -371,20 +381,21 @@ void nat_store_discard(struct nat_store *s, const char *dir)
 {
     struct nat_store_change *c = PLUG_NEW(struct nat_store_change);
     c->s = s;
-    c->dir = plug_strdup(dir);
+    mu_strings_add(&c->garbage, dir);
     discard(c);
 }
 
 static void sweep(void *arg)
 {
     struct nat_store_change *c = arg;
-    c->code = nat_shelf_sweep(&c->s->shelf, &c->held, &c->dir, &c->err);
+    c->code = nat_shelf_sweep(&c->s->shelf, &c->held, &c->garbage, &c->err);
 }
 
 static void take(void *arg)
 {
     struct nat_store_change *c = arg;
-    c->code = nat_shelf_take(&c->s->shelf, c->digest, &c->dir, &c->err);
+    c->code = nat_shelf_take(&c->s->shelf, c->digest, &c->err);
+    c->is_image_kept = c->code < 0;
     if (c->code == 0) {
         sweep(c);
     }
@@ -394,25 +405,28 @@ static void on_taken(void *arg)
 {
     struct nat_store_change *c = arg;
     const struct mu_host *host = c->s->n->host;
-    if (c->dir == NULL && c->cb != NULL) {
-        c->cb(c->arg, c->code, c->err.text);
-        return;
-    }
-    if (c->code < 0) {
+    if (c->is_image_kept) {
+        /* The image counts as just used, so that it does not block the other images. */
+        nat_stock_add(&c->s->stock, c->digest, host->wall_ms(host));
+        for (size_t i = 0; i < c->old_names.count; i++) {
+            nat_stock_name(&c->s->stock, c->old_names.v[i], c->digest);
+        }
+    } else if (c->code < 0) {
         host->log(host, MU_WARN, "unused layers cannot be removed", "store=%s error=%s",
                   c->s->shelf.dir, c->err.text);
     }
-    if (c->dir == NULL) {
-        return;
+    if (c->garbage.count > 0) {
+        struct nat_store_change *rest = PLUG_NEW(struct nat_store_change);
+        *rest = (struct nat_store_change){
+            .s = c->s, .garbage = c->garbage, .cb = c->cb, .arg = c->arg};
+        c->garbage = (struct mu_strings){0};
+        discard(rest);
+    } else if (c->cb != NULL) {
+        c->cb(c->arg, c->code, c->err.text);
     }
-    struct nat_store_change *rest = PLUG_NEW(struct nat_store_change);
-    *rest =
-        (struct nat_store_change){.s = c->s, .dir = c->dir, .cb = c->cb, .arg = c->arg};
-    c->dir = NULL;
-    discard(rest);
 }
 
-static void begin_sweep(struct nat_store *s)
+void nat_store_sweep(struct nat_store *s)
 {
     struct nat_store_change *c = change_create(s, "", sweep, on_taken);
     mu_strings_copy(&c->held, &s->held);
@@ -425,6 +439,12 @@ void nat_store_remove(struct nat_store *s, const char *digest, nat_store_cb cb, 
     c->cb = cb;
     c->arg = arg;
     mu_strings_copy(&c->held, &s->held);
+    for (size_t i = 0; i < s->stock.name_count; i++) {
+        if (strcmp(s->stock.names[i].digest, c->digest) == 0) {
+            mu_strings_add(&c->old_names, s->stock.names[i].name);
+        }
+    }
+    /* The image leaves the list at once, so that no container begins to use it. */
     nat_stock_drop(&s->stock, c->digest);
     change_begin(c);
 }

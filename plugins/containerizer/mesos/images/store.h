@@ -90,5 +90,7 @@ void nat_store_remove(struct nat_store *s,
                       void *arg);
 /* Remove a directory in work/ in the background. */
 void nat_store_discard(struct nat_store *s, const char *dir);
+/* Remove the unused layers, and the files that a failed removal has left. */
+void nat_store_sweep(struct nat_store *s);
 
 #endif
