@@ -138,6 +138,33 @@ resuming_after_a_log_rotation_starts_at_the_oldest_remaining_message(void **stat
     mu_buf_release(&in);
 }
 
+static void messages_that_the_engine_repeats_at_a_rotation_are_dropped(void **state)
+{
+    static const struct {
+        int64_t now_ms;
+        const char *order, *text; /* indexes of log_messages */
+    } rows[] = {
+        {INT64_MAX, "0023", "first\nlong line\n"},
+        {INT64_MAX, "0230236", "first\nlong line\ntail"},
+        {INT64_MAX, "023236", "first\nlong line\ntail"},
+        {1, "230", "long line\nfirst\n"}, /* the clock was set back */
+        {0, "00", "first\nfirst\n"},      /* Podman gives one time to many lines */
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct dkr_demux d;
+        struct output o = {0};
+        MU_AUTO_BUF(in, 65536);
+        for (const char *at = rows[i].order; *at != '\0'; at++) {
+            put_framed(&in, &log_messages[*at - '0']);
+        }
+        dkr_demux_init(&d, false, NULL, on_bytes, &o);
+        d.repeating_engine_ms = rows[i].now_ms;
+        dkr_demux_feed(&d, in.data, in.len);
+        assert_string_equal(o.text[DKR_STDOUT], rows[i].text);
+    }
+}
+
 static void an_invalid_frame_header_marks_the_stream_as_broken(void **state)
 {
     static const char *const bad[] = {"\4\0\0\0\0\0\0\1", "\1\1\0\0\0\0\0\1", "HTTP/1.1"};
@@ -326,6 +353,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(timestamps_are_removed_in_every_time_zone_and_precision),
+        cmocka_unit_test(messages_that_the_engine_repeats_at_a_rotation_are_dropped),
         cmocka_unit_test(frames_may_be_split_at_every_byte),
         cmocka_unit_test(resuming_after_any_byte_loses_and_repeats_nothing),
         cmocka_unit_test(

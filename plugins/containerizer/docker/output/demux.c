@@ -72,7 +72,22 @@ static void payload(struct dkr_demux *d, const char *data, size_t len)
         len -= (size_t)skip;
     }
     d->pos[d->stream].extra += len;
+    d->seek[d->stream].has_line_ended = data[len - 1] == '\n';
     d->on_bytes(d->arg, d->stream, data, len);
+}
+
+/* Return true if the engine has gone back in its log. Docker gives the same time only to
+ * the parts of one line. */
+static bool is_repetition(const struct dkr_demux *d)
+{
+    const char *last = d->pos[d->stream].stamp;
+    int order = strcmp(d->stamp, last);
+    int64_t last_ms = 0;
+    if (order > 0 || (order == 0 && !d->seek[d->stream].has_line_ended)) {
+        return false;
+    }
+    /* If the last message is in the future, the clock was set back instead. */
+    return mu_time_parse(last, &last_ms, NULL) == 0 && last_ms <= d->repeating_engine_ms;
 }
 
 /* The time of the message is known. Drop the message if it was read before. */
@@ -90,7 +105,11 @@ static void begin_message(struct dkr_demux *d)
         d->has_begun = true;
     }
     if (!d->seek[d->stream].is_seeking) {
-        return;
+        if (d->repeating_engine_ms == 0 || !d->has_stamp || !is_repetition(d)) {
+            return;
+        }
+        d->seek[d->stream].is_seeking = true;
+        d->seek[d->stream].seen_same = 0;
     }
     /* Positions have the same form as times in the log, so they can be compared as
      * strings. A message without a time cannot be compared with the position, so drop

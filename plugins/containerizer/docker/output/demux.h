@@ -41,6 +41,10 @@ struct dkr_demux {
      * before on_bytes gets the first message. The caller clears it. */
     bool has_gap;
     uint64_t messages; /* new ones; the caller may reset the count */
+    /* When Docker before 23 rotates its log, it sends the first messages of the new file
+     * twice. For such an engine, the caller sets this to the current time before each
+     * dkr_demux_feed(), and the demuxer drops the repetitions. 0: keep all messages. */
+    int64_t repeating_engine_ms;
 
     /* internal */
     bool is_raw, is_untimed;
@@ -50,8 +54,9 @@ struct dkr_demux {
     struct {
         /* Messages up to the position are dropped, because they were read before. */
         bool is_seeking;
-        uint32_t seen_same; /* messages seen with the time pos.stamp */
-        uint64_t skip;      /* bytes to drop after pos is found */
+        bool has_line_ended; /* with the last message */
+        uint32_t seen_same;  /* messages seen with the time pos.stamp */
+        uint64_t skip;       /* bytes to drop after pos is found */
     } seek[DKR_STREAMS];
     char head[8]; /* of the frame */
     size_t head_len;

@@ -35,6 +35,7 @@ enum {
     LATE_FOR_PIPES_MS = 3000,
     LATE_FOR_BUFFER_MS = 9000,
     URL_PATH_MAX = 1024,
+    API_OF_DOCKER_23 = 142,
 };
 
 enum job_type { JOB_OPEN, JOB_WRITE, JOB_FORGET };
@@ -402,6 +403,10 @@ static void on_data(void *arg, const char *data, size_t len)
 {
     struct dkr_logs *logs = arg;
 
+    if (!dkr_engine_is_podman(logs->engine) &&
+        dkr_engine_newest_version(logs->engine) < API_OF_DOCKER_23) {
+        logs->demux.repeating_engine_ms = logs->host->wall_ms(logs->host);
+    }
     dkr_demux_feed(&logs->demux, data, len);
     if (logs->demux.is_broken) {
         logs->host->log(logs->host, MU_WARN,
