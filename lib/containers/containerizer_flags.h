@@ -8,6 +8,8 @@
 #include <muster/error.h>
 #include <muster/flag.h>
 
+#include "containers/output_limit.h"
+
 /* clang-format off */
 #define PLUG_FLAG_ENABLE_CFS \
     {.name = "cgroups_enable_cfs", .type = MU_FLAG_BOOL, .bits = MU_FLAG_GLOBAL_NAME, \
@@ -64,10 +66,6 @@
      .default_text = "/mnt/mesos/sandbox", .value_name = "PATH", \
      .help = "Mount path of the sandbox in containers with an image."}
 /* clang-format on */
-
-/* The lowest value of --max_sandbox_log_size. In a smaller file, the markers for removed
- * output (output_limit.c) would take up much of the space. */
-enum { PLUG_OUTPUT_MAX_MIN = 64 * 1024 };
 
 /* Read --max_sandbox_log_size. The value 0 means no limit. */
 static inline int

@@ -12,6 +12,9 @@
 
 /* The first block of the file stays, and the hole begins after that block. */
 enum { PLUG_OUTPUT_BLOCK = 4096 };
+/* The lowest limit. In a smaller file, the markers for removed output would take up much
+ * of the space. */
+enum { PLUG_OUTPUT_MAX_MIN = 64 * 1024 };
 
 /* Cut a file that has grown beyond max bytes. Only the newest max / 2 bytes are kept, so
  * that the file need not be cut again soon. fd must be writable, without O_APPEND. size

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "containers/output_limit.h"
 #include "kit/alloc.h"
 #include "params_mount.h"
 #include "params_special.h"
@@ -164,8 +165,7 @@ static int as_pair(struct dkr_params_target *t,
     return rc;
 }
 
-/* Options that only bound the engine's own log files need no engine, because a native
- * host has no such files. */
+/* Options that only bound the log need no engine: see dkr_params_output_max(). */
 static int as_log_option(struct dkr_params_target *t,
                          const char *path,
                          const char *value,
@@ -440,4 +440,44 @@ bool dkr_network_is_user_defined(const char *network)
         }
     }
     return !dkr_starts_with(network, "container:");
+}
+
+struct dkr_log_size dkr_params_log_size(const struct mu_pairs *list)
+{
+    enum { FILES_OF_LOCAL = 5 }; /* Docker's default for that driver */
+    const char *driver = "json-file";
+    int64_t bytes = 0, files = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        const char *key = list->v[i].key + strspn(list->v[i].key, "-");
+        const char *value = list->v[i].value;
+        /* An invalid number sets no limit here. The engine refuses it. */
+        if (dkr_equal(key, "log-driver")) {
+            driver = value;
+        } else if (!dkr_equal(key, "log-opt")) {
+            continue;
+        } else if (dkr_starts_with(value, "max-size=")) {
+            (void)!dkr_parse_size(value + strlen("max-size="), &bytes, NULL);
+        } else if (dkr_starts_with(value, "max-file=")) {
+            (void)!dkr_parse_int(value + strlen("max-file="), &files, NULL);
+        }
+    }
+    bool is_local = dkr_equal(driver, "local");
+    if (files <= 0) {
+        files = is_local ? FILES_OF_LOCAL : 1;
+    }
+    return (struct dkr_log_size){.file_bytes = bytes > 0 ? (uint64_t)bytes : 0,
+                                 .files = (uint64_t)files,
+                                 .is_in_files =
+                                     is_local || dkr_equal(driver, "json-file")};
+}
+
+uint64_t dkr_params_output_max(const struct mu_pairs *list, uint64_t host_max)
+{
+    const struct dkr_log_size size = dkr_params_log_size(list);
+    if (size.file_bytes == 0 || size.files > UINT64_MAX / size.file_bytes) {
+        return host_max;
+    }
+    uint64_t max = size.file_bytes * size.files;
+    max = max < PLUG_OUTPUT_MAX_MIN ? PLUG_OUTPUT_MAX_MIN : max;
+    return host_max != 0 && host_max < max ? host_max : max;
 }

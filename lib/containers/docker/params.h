@@ -34,6 +34,17 @@ const char *dkr_params_names(size_t index);
  * parameter wins. Returns NULL if there is none. The result points into list. */
 const char *dkr_params_network(const struct mu_pairs *list);
 
+/* What `log-driver` and `log-opt` say about the size of a container's log. */
+struct dkr_log_size {
+    uint64_t file_bytes; /* 0: no valid max-size is given */
+    uint64_t files;
+    bool is_in_files; /* the driver is one of those that rotate the engine's own files */
+};
+struct dkr_log_size dkr_params_log_size(const struct mu_pairs *list);
+/* Return the limit for each of the task's log files in the sandbox: max-size times
+ * max-file, but no more than host_max, which is --max_sandbox_log_size. 0: no limit. */
+uint64_t dkr_params_output_max(const struct mu_pairs *list, uint64_t host_max);
+
 /* Return true if a user created this network. The engine's built-in networks accept no
  * endpoint settings. */
 bool dkr_network_is_user_defined(const char *network);

@@ -529,9 +529,37 @@ static void a_network_of_docker_and_its_socket_need_an_engine(void **state)
     mu_volumes_release(&c.volumes);
 }
 
+static void the_log_options_limit_the_logs_in_the_sandbox(void **state)
+{
+    static const struct {
+        const char *driver, *size, *files;
+        uint64_t host_max, max;
+    } rows[] = {
+        {"json-file", "max-size=1m", "max-file=2", 1 << 30, 2 << 20},
+        {"json-file", "max-size=1m", "tag=a", 0, 1 << 20},
+        {"local", "max-size=1m", "tag=a", 0, 5 << 20},
+        {"json-file", "max-size=1k", "max-file=2", 0, 64 << 10},
+        {"json-file", "max-size=1g", "max-file=9", 1 << 30, 1 << 30},
+        {"json-file", "max-size=1g", "max-file=999999999999999", 1 << 30, 1 << 30},
+        {"json-file", "max-size=-1", "max-file=2", 1 << 30, 1 << 30},
+        {"json-file", "max-size=much", "max-file=2", 1 << 30, 1 << 30},
+        {"json-file", "tag=a", "max-file=2", 0, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct mu_pairs list = {0};
+        mu_pairs_add(&list, "log-opt", rows[i].size);
+        mu_pairs_add(&list, "--log-opt", rows[i].files);
+        mu_pairs_add(&list, "log-driver", rows[i].driver);
+        assert_int_equal(dkr_params_output_max(&list, rows[i].host_max), rows[i].max);
+        mu_pairs_release(&list);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_log_options_limit_the_logs_in_the_sandbox),
         cmocka_unit_test(settings_that_need_an_engine_are_named_without_secrets),
         cmocka_unit_test(a_network_of_docker_and_its_socket_need_an_engine),
         cmocka_unit_test(each_hook_gets_only_its_own_parameters),

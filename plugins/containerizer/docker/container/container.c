@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "containers/docker/params.h"
 #include "containers/docker/text.h"
 #include "containers/images/pins.h"
 #include "containers/may_finish.h"
@@ -28,7 +29,8 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     c->sandbox = plug_strdup(spec->sandbox);
     dkr_spec_name(&spec->id, in->has_own_prefix, c->name);
     c->logs = dkr_logs_create(in->host, in->engine, spec->sandbox, has_tty, is_resumed);
-    dkr_logs_bound(c->logs, in->output_max);
+    dkr_logs_bound(c->logs, dkr_params_output_max(&spec->task->container.parameters,
+                                                  in->output_max));
     dkr_machine_init(&c->machine, spec->task->container.force_pull);
     c->machine.may_finish =
         mu_pairs_get(&spec->task->labels, PLUG_LABEL_MAY_FINISH) != NULL;

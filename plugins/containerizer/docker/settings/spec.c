@@ -7,6 +7,7 @@
 #include <muster/network.h>
 
 #include "apps/local_volume.h"
+#include "containers/docker/params.h"
 #include "containers/docker/params_special.h"
 #include "containers/docker/text.h"
 #include "containers/partners.h"
@@ -18,7 +19,7 @@
 enum { LOG_FILES = 2, API_WITH_MOUNTS = 125 };
 /* Limits for the size of one file of the engine's log. The minimum leaves space for a
  * burst of output. */
-static const uint64_t log_min = 4000000, log_max = 100000000;
+static const uint64_t log_min = 2500000, log_max = 100000000;
 
 /* The data that the functions below share while they build one spec. */
 struct build {
@@ -310,6 +311,30 @@ static int build_joins(struct build *b, const char *network, struct mu_error *er
     return 0;
 }
 
+static void put_log_size(struct dkr_fields *f, uint64_t file_bytes)
+{
+    char text[24];
+    uint64_t size = file_bytes < log_min ? log_min : file_bytes;
+    size = size > log_max ? log_max : size;
+    (void)snprintf(text, sizeof(text), "%llu", (unsigned long long)size); /* fits */
+    dkr_fields_string(f, "HostConfig.LogConfig.Config.*", "max-size", text);
+    dkr_fields_string(f, "HostConfig.LogConfig.Config.*", "max-file", "2");
+}
+
+/* The agent copies the engine's log, and the task's limit applies to that copy. The
+ * engine must not drop output before the agent has read it. With one file, it would empty
+ * that file at each rotation, and a burst would pass through several small files. */
+static void widen_engine_log(const struct build *b)
+{
+    const struct dkr_log_size size = dkr_params_log_size(&b->container->parameters);
+    if (size.file_bytes == 0 || !size.is_in_files ||
+        (size.files >= LOG_FILES && size.file_bytes >= log_min)) {
+        return;
+    }
+    uint64_t all = dkr_params_output_max(&b->container->parameters, 0);
+    put_log_size(b->fields, all / LOG_FILES);
+}
+
 static int build_all(struct build *b, struct dkr_description *d, struct mu_error *err)
 {
     const struct dkr_spec_options *options = b->options;
@@ -332,6 +357,7 @@ static int build_all(struct build *b, struct dkr_description *d, struct mu_error
     mu_auto_free char *pins =
         options->pins_parts ? dkr_spec_pins(b->in->agent_label, b->in->id.s) : NULL;
     dkr_spec_encode(d, pins, api_version, b->fields);
+    widen_engine_log(b);
     int rc = build_joins(b, d->network, err);
     if (rc < 0) {
         return rc;
@@ -367,20 +393,13 @@ int dkr_spec_build(const struct mu_container_spec *in,
 bool dkr_spec_bound_log(struct dkr_spec *spec, uint64_t output_max)
 {
     struct dkr_fields *f = &spec->fields;
-    uint64_t size = output_max / LOG_FILES;
-    char text[24];
-
     if (output_max == 0 || dkr_fields_find(f, "HostConfig.LogConfig.Type") != NULL ||
         dkr_fields_find(f, "HostConfig.LogConfig.Config.*") != NULL) {
         /* The task's own choice of a log wins. */
         return false;
     }
-    size = size < log_min ? log_min : size;
-    size = size > log_max ? log_max : size;
-    (void)snprintf(text, sizeof(text), "%llu", (unsigned long long)size); /* fits */
     dkr_fields_string(f, "HostConfig.LogConfig.Type", NULL, "json-file");
-    dkr_fields_string(f, "HostConfig.LogConfig.Config.*", "max-size", text);
-    dkr_fields_string(f, "HostConfig.LogConfig.Config.*", "max-file", "2");
+    put_log_size(f, output_max / LOG_FILES);
     return true;
 }
 

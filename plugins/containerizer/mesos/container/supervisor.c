@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "codec.h"
+#include "containers/docker/params.h"
 #include "docker_type/launch.h"
 #include "docker_type/settings.h"
 #include "exec/exec.h"
@@ -298,7 +299,8 @@ encode(const struct nat_container *c, const struct nat_start *st, struct nat_out
         .confine = c->rights.confine != NULL ? c->rights.confine : &n->confine,
         .descriptors_soft = n->descriptors_soft,
         .descriptors_hard = n->descriptors_hard,
-        .output_max = n->output_max,
+        .output_max =
+            dkr_params_output_max(&c->task->container.parameters, n->output_max),
         .shm_bytes = asked.shm_bytes,
         .flags = (n->has_namespaces ? asked.flags : flags_without_namespaces(c->task)) |
                  (s->is_in_namespaces ? NAT_NAMESPACES : 0u) |
