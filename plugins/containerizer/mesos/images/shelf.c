@@ -385,7 +385,7 @@ static int condemn(const struct nat_shelf *shelf, const char *path, struct mu_er
 {
     struct stat st;
     if (lstat(path, &st) < 0) {
-        return fail("remove", path, err);
+        return errno == ENOENT ? 0 : fail("remove", path, err);
     }
     mu_auto_free char *to = plug_format("%s/work/" CONDEMNED_PREFIX "%llx", shelf->dir,
                                         (unsigned long long)st.st_ino);
@@ -399,7 +399,7 @@ int nat_shelf_take(const struct nat_shelf *shelf,
     struct removal r = {.digest = digest};
     mu_auto_free char *path = path_of(shelf, "images", digest);
     int rc = condemn(shelf, path, err);
-    if (rc < 0 && rc != -ENOENT) {
+    if (rc < 0) {
         return rc;
     }
     (void)each(shelf, "names", on_old_name, &r, NULL); /* see on_old_name() */
