@@ -54,7 +54,7 @@ struct keeper {
     struct mu_omap entries; /* id -> struct entry */
     struct mu_timer *timer;
     uint64_t measure_at_ms;
-    bool must_look, must_report, is_working;
+    bool must_look, must_report, is_working, was_short;
     atomic_bool is_stopped;
     uint64_t evictions;
 };
@@ -201,13 +201,15 @@ static void work(void *arg)
  * removal, so no more data goes than is needed. */
 static void make_room(struct keeper *k, const struct job *j)
 {
-    bool sandboxes_go_first = agent_may_remove_sandboxes(k->machine);
+    /* Logs are cut within a second, so they have gone by the second measurement. */
+    bool others_go_first = !k->was_short || agent_may_remove_sandboxes(k->machine);
+    k->was_short = j->near.count > 0;
     struct entry *oldest = NULL;
     mu_omap_foreach (n, &k->entries) {
         struct entry *e = n->value;
         const char *disk = e->disk;
         if (e->retry_ms > now_ms(k) ||
-            !(has(&j->far, disk) || (has(&j->near, disk) && !sandboxes_go_first))) {
+            !(has(&j->far, disk) || (has(&j->near, disk) && !others_go_first))) {
             continue;
         }
         if (e->is_condemned) {
