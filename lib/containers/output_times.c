@@ -78,6 +78,15 @@ static off_t first_moment_from(int fd, bool by_time, int64_t value)
     return low;
 }
 
+static void drop_before(int fd, off_t end)
+{
+    off_t hole = end / HOLE_STEP * HOLE_STEP;
+    if (hole > 0 &&
+        fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, hole) < 0) {
+        (void)!ftruncate(fd, 0);
+    }
+}
+
 void plug_times_append(int fd,
                        const struct plug_moment *moments,
                        size_t count,
@@ -98,11 +107,13 @@ void plug_times_append(int fd,
         begin / HOLE_STEP == end / HOLE_STEP) {
         return;
     }
-    off_t hole = (end - (off_t)max_bytes) / HOLE_STEP * HOLE_STEP;
-    if (hole > 0 &&
-        fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, hole) < 0) {
-        (void)!ftruncate(fd, 0);
-    }
+    drop_before(fd, end - (off_t)max_bytes);
+}
+
+void plug_times_forget(int fd, int64_t offset)
+{
+    off_t kept = first_moment_from(fd, false, offset + 1) - 1;
+    drop_before(fd, kept * MOMENT_BYTES);
 }
 
 size_t plug_times_read(int fd, int64_t offset, struct plug_moment *out, size_t max)

@@ -34,6 +34,8 @@ void plug_times_append(int fd,
                        const struct plug_moment *moments,
                        size_t count,
                        uint64_t max_bytes);
+/* Drop the moments of the output before `offset`. */
+void plug_times_forget(int fd, int64_t offset);
 /* Read up to `max` moments, beginning with the one for the byte at `offset` if there is
  * one. Returns their number. */
 size_t plug_times_read(int fd, int64_t offset, struct plug_moment *out, size_t max);

@@ -8,7 +8,7 @@
 
 #include <muster/task.h>
 
-/* Open directory/path for reading. flags are added to those of open(2). Returns the
+/* Open directory/path with the flags of open(2), by default for reading. Returns the
  * descriptor or a negative errno code. -ENOENT: the path cannot be followed to its end.
  * -EXDEV: the path leads out of the directory. */
 int plug_open_below(const char *directory, const char *path, int flags);

@@ -122,12 +122,12 @@ static void search_file(struct host_search *s, const struct lg_file *f)
                 "it is not a readable file in the sandbox");
         return;
     }
-    int64_t start = lg_output_start(o, s->since_ms),
-            oldest = lseek(o->fd, PLUG_OUTPUT_BLOCK, SEEK_DATA);
-    if (oldest > PLUG_OUTPUT_BLOCK && oldest > start) {
+    int64_t start = lg_output_start(o, s->since_ms), oldest = plug_output_oldest(o->fd);
+    if (oldest > 0 && oldest > start) {
         start = oldest;
-        put_gap(s, "halved", f->task, f->stream,
-                "its older lines are gone (--max_sandbox_log_size)");
+        put_gap(
+            s, "halved", f->task, f->stream,
+            "its older lines are gone (a low disk, max-size or --max_sandbox_log_size)");
     }
     (void)lseek(o->fd, start, SEEK_SET); /* the file is regular */
     if (lg_grep(o->fd, plug_text(s->order, "grep"), (int)plug_number(s->order, "context"),

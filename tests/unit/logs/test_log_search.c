@@ -134,7 +134,7 @@ static void marks_outlive_thinning_and_halving(void **state)
         mu_auto_free char *line = mu_xasprintf("%08d and more text\n", age_s);
         put_noted(line, age_s);
     }
-    assert_true(plug_output_cut(fd, lseek(fd, 0, SEEK_END), 50000) > 0);
+    assert_true(plug_output_cut(fd, lseek(fd, 0, SEEK_END), 25000) > 0);
     expect("0(530|500) ", 500, "00000500,");
     expect("(2000|0530) ", 3000, "halved,00000530,");
 }

@@ -133,7 +133,7 @@ static void a_cut_off_part_is_skipped(void **state)
     text[SIZE] = '\0';
     begin(&s, text);
     free(text);
-    int64_t from = plug_output_cut(s.fd, SIZE, 40000);
+    int64_t from = plug_output_cut(s.fd, SIZE, 20000);
     if (from == 0) {
         print_message("skipped: this file system has no holes\n");
         end(&s);

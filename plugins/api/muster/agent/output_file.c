@@ -20,28 +20,12 @@ static int64_t size_of(const struct mst_output_file *f)
     return fstat(f->fd, &st) == 0 ? (int64_t)st.st_size : 0;
 }
 
-/* Return the offset of the first byte from `offset` on that is not in a hole. */
-static int64_t skip_hole(const struct mst_output_file *f, int64_t offset)
-{
-    off_t data = lseek(f->fd, offset, SEEK_DATA);
-    if (data >= 0) {
-        return data;
-    }
-    /* ENXIO means that no data follows. Any other error means that the file system does
-     * not support holes. */
-    return errno == ENXIO ? size_of(f) : offset;
-}
-
 /* Return the offset of the oldest output. If old output was removed, the first block of
  * the file holds only a notice about the removal. This block is skipped, because a second
  * notice about the removal follows the hole. */
 static int64_t oldest(const struct mst_output_file *f)
 {
-    if (size_of(f) <= PLUG_OUTPUT_BLOCK) {
-        return 0;
-    }
-    int64_t next = skip_hole(f, PLUG_OUTPUT_BLOCK);
-    return next > PLUG_OUTPUT_BLOCK ? next : 0;
+    return plug_output_oldest(f->fd);
 }
 
 int mst_output_open(struct mst_output_file *f, const char *sandbox, const char *name)

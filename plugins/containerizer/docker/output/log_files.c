@@ -259,27 +259,6 @@ int dkr_log_files_open(const struct dkr_log_files *f,
     return 0;
 }
 
-/* Remove the oldest output if the file holds more than max bytes. */
-static void limit_size(int fd, uint64_t max)
-{
-    struct stat st;
-    if (max == 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size <= max) {
-        return;
-    }
-    /* Earlier calls have removed old output by punching a hole into the file, after its
-     * first block. Only the data after the hole counts towards the limit. */
-    off_t kept = lseek(fd, PLUG_OUTPUT_BLOCK, SEEK_DATA);
-    if ((uint64_t)(st.st_size - (kept > PLUG_OUTPUT_BLOCK ? kept : 0)) <= max) {
-        return;
-    }
-    /* plug_output_cut() uses pwrite() to mark the place where output was removed. Clear
-     * O_APPEND, because pwrite() would otherwise write at the end of the file. */
-    int flags = fcntl(fd, F_GETFL);
-    if (flags >= 0 && fcntl(fd, F_SETFL, flags & ~O_APPEND) == 0) {
-        (void)plug_output_cut(fd, st.st_size, max);
-    }
-}
-
 int dkr_log_files_append(const struct dkr_log_files *f,
                          int stream,
                          const char *data,
@@ -287,7 +266,7 @@ int dkr_log_files_append(const struct dkr_log_files *f,
                          size_t *out_written,
                          struct mu_error *err)
 {
-    struct stat st;
+    struct stat st = {0};
     int rc = 0;
 
     /* Open the file anew for each job. If the task has renamed or deleted it, a new file
@@ -311,7 +290,7 @@ int dkr_log_files_append(const struct dkr_log_files *f,
             rc = fail_errno(err, "write", names[stream]);
         }
     }
-    limit_size(fd, f->max);
+    (void)plug_output_limit(fd, st.st_size, f->max);
     close(fd);
     return rc;
 }

@@ -188,24 +188,9 @@ size_t nat_outputs_copy(struct nat_outputs *o, int i)
  * check. */
 static uint64_t check_file(struct nat_output *out, uint64_t max)
 {
-    struct stat st;
-    if (fstat(out->file_fd, &st) < 0) {
-        return 0;
-    }
-    if (st.st_size < out->cut) {
-        /* The command has truncated the file, so the hole that an earlier cut left at the
-         * start of the file is gone. */
-        out->cut = 0;
-    }
-    /* The cut writes into the middle of the file, which O_APPEND would prevent. */
-    if (max > 0 && (uint64_t)(st.st_size - out->cut) > max &&
-        fcntl(out->file_fd, F_SETFL, 0) == 0) {
-        out->cut = plug_output_cut(out->file_fd, st.st_size, max);
-        (void)fcntl(out->file_fd, F_SETFL, O_APPEND); /* as it was, so it is allowed */
-    }
     off_t seen = out->seen;
-    out->seen = st.st_size;
-    return st.st_size > seen ? (uint64_t)(st.st_size - seen) : 0;
+    out->seen = plug_output_limit(out->file_fd, seen, max);
+    return out->seen > seen ? (uint64_t)(out->seen - seen) : 0;
 }
 
 static int check_if_due(struct nat_outputs *o, uint64_t now_ms)
@@ -214,7 +199,8 @@ static int check_if_due(struct nat_outputs *o, uint64_t now_ms)
         return -1;
     }
     const uint64_t much = o->max > 0 ? o->max / FLOOD_PART : UINT64_MAX;
-    if (now_ms < o->check_ms && o->unchecked_bytes <= much) {
+    if (now_ms < o->check_ms && o->unchecked_bytes <= much &&
+        o->unchecked_bytes < PLUG_OUTPUT_STEP) {
         return (int)(o->check_ms - now_ms);
     }
     uint64_t growth = 0;

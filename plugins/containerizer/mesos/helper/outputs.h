@@ -23,8 +23,7 @@ enum { NAT_OUTPUTS = 2 };
 struct nat_output {
     int pipe_fd; /* the end for reading */
     int file_fd; /* with O_APPEND */
-    /* `cut` is where the hole ends. `seen` is the file's size at the last check. */
-    off_t cut, seen;
+    off_t seen;  /* the file's size at the last check */
     /* A socket that gets the same bytes as the file; -1: none. The command waits while
      * that socket is full. */
     int client_fd;
