@@ -50,9 +50,9 @@ def listen(c, hook):
 
 
 @contextlib.contextmanager
-def small_disk():
+def small_disk(megabytes=40):
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m,nr_inodes=1000", "none", folder], check=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,nr_inodes=1000", "none", folder], check=True)
         try:
             yield pathlib.Path(folder)
         finally:
@@ -63,6 +63,30 @@ def fill(disk):
     fs = os.statvfs(disk)
     with open(disk / "filler", "wb") as f:
         os.posix_fallocate(f.fileno(), 0, (fs.f_bavail - fs.f_blocks // 20) * fs.f_frsize)
+
+
+def logs_give_way_to_a_volume():
+    """The quiet app leaves the largest log. The flood prints ten times the size of the disk."""
+    def log_of(name):
+        return wait(lambda: cluster.paths(root, f"slaves/*/frameworks/*/executors/{name}.*/runs/*-*/stdout"), f"{name} has a log")[0]
+
+    def create(name, cmd, **more):
+        c.accepted("POST", "/v2/apps", {"id": name, "cmd": cmd + "; touch done; exec sleep 600", "cpus": 0.1, "mem": 256, **more})
+
+    with small_disk(64) as root, Cluster(WATCHING, docker="", work_dir=root) as c:
+        root.chmod(0o755)
+        create("quiet", "yes | head -c 35000000")
+        wait(lambda: log_of("quiet").with_name("done").exists(), "the quiet app has printed")
+        create("db", "until [ -e stop ]; do head -c 8192 /dev/zero >>data/rows || exit 1; sleep 0.05; done",
+               container={"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]})
+        db = log_of("db").parent
+        create("flood", "yes | head -c 680000000; echo last")
+        wait(lambda: log_of("flood").with_name("done").exists(), "the flood has printed")
+        wait(lambda: log_of("quiet").stat().st_blocks * 512 < 34000000, "the largest log gives way")
+        wait_for(c, "logs of /quiet")
+        wait(lambda: log_of("flood").stat().st_size == 680000005, "the disk has taken all of the flood")
+        (db / "stop").touch()
+        wait(lambda: (db / "done").exists(), "no write of the database has failed")
 
 
 def an_agents_disks_files_and_ports_are_announced():
@@ -212,6 +236,7 @@ def a_clock_that_was_ahead_misdates_no_later_change():
 
 if __name__ == "__main__":
     check(ha_clock.LIBRARY, "the package faketime is installed")
-    cluster.main(an_agents_disks_files_and_ports_are_announced, a_standbys_disk_is_announced_also_when_it_leads, certificates_of_hosts_and_their_ca_are_announced,
+    cluster.main(logs_give_way_to_a_volume,
+                 an_agents_disks_files_and_ports_are_announced, a_standbys_disk_is_announced_also_when_it_leads, certificates_of_hosts_and_their_ca_are_announced,
                  the_leader_makes_the_problems_of_jobs_and_services, a_clock_that_was_ahead_misdates_no_later_change,
                  the_limits_of_people_are_announced_to_those_who_can_act, *cluster.if_long(the_room_for_secrets_is_announced))

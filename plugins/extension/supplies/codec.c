@@ -20,19 +20,49 @@ static struct sup_amount decode_amount(const json_t *parent, const char *key)
     return (struct sup_amount){(uint64_t)(used < all ? used : all), (uint64_t)all};
 }
 
+static uint64_t decode_count(const json_t *parent, const char *key)
+{
+    int64_t bytes = plug_number(parent, key);
+    return bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+static json_t *encode_consumers(const struct sup_consumer all[SUP_CONSUMERS_MAX])
+{
+    json_t *json = json_array();
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX && all[i].id != NULL; i++) {
+        (void)json_array_append_new(json,
+                                    json_pack("{s:o,s:I}", "id", plug_string(all[i].id),
+                                              "bytes", (json_int_t)all[i].bytes));
+    }
+    return json;
+}
+
+static void decode_consumers(const json_t *json,
+                             struct sup_consumer out[SUP_CONSUMERS_MAX])
+{
+    for (size_t i = 0; i < json_array_size(json) && i < SUP_CONSUMERS_MAX; i++) {
+        const json_t *one = json_array_get(json, i);
+        out[i] = (struct sup_consumer){sup_text_copy(plug_text(one, "id")),
+                                       decode_count(one, "bytes")};
+    }
+}
+
 static json_t *encode_disk(const struct sup_disk *d)
 {
-    return json_pack("{s:o,s:o,s:o,s:o}", "mount", plug_string(d->mount), "purpose",
-                     plug_string(d->purpose), "bytes", encode_amount(d->bytes), "inodes",
-                     encode_amount(d->inodes));
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "mount", plug_string(d->mount),
+                     "purpose", plug_string(d->purpose), "bytes", encode_amount(d->bytes),
+                     "inodes", encode_amount(d->inodes), "logs",
+                     encode_consumers(d->logs), "volumes", encode_consumers(d->volumes));
 }
 
 static void decode_disk(const json_t *json, struct sup_report *r)
 {
-    const struct sup_disk d = {.mount = sup_text_copy(plug_text(json, "mount")),
-                               .purpose = sup_text_copy(plug_text(json, "purpose")),
-                               .bytes = decode_amount(json, "bytes"),
-                               .inodes = decode_amount(json, "inodes")};
+    struct sup_disk d = {.mount = sup_text_copy(plug_text(json, "mount")),
+                         .purpose = sup_text_copy(plug_text(json, "purpose")),
+                         .bytes = decode_amount(json, "bytes"),
+                         .inodes = decode_amount(json, "inodes")};
+    decode_consumers(json_object_get(json, "logs"), d.logs);
+    decode_consumers(json_object_get(json, "volumes"), d.volumes);
     MU_VEC_PUSH(&r->disks, d);
 }
 
@@ -60,21 +90,9 @@ static void decode_certificate(const json_t *json, struct sup_report *r)
 
 static json_t *encode_memory(const struct sup_memory *m)
 {
-    json_t *largest = json_array();
-    for (size_t i = 0; i < SUP_CONSUMERS_MAX && m->largest[i].id != NULL; i++) {
-        (void)json_array_append_new(
-            largest, json_pack("{s:o,s:I}", "id", plug_string(m->largest[i].id), "bytes",
-                               (json_int_t)m->largest[i].bytes));
-    }
     return json_pack("{s:o,s:o,s:b,s:I,s:o}", "host", encode_amount(m->host), "slice",
                      encode_amount(m->slice), "oom", m->had_oom, "tasks",
-                     (json_int_t)m->task_bytes, "largest", largest);
-}
-
-static uint64_t decode_count(const json_t *parent, const char *key)
-{
-    int64_t bytes = plug_number(parent, key);
-    return bytes > 0 ? (uint64_t)bytes : 0;
+                     (json_int_t)m->task_bytes, "largest", encode_consumers(m->largest));
 }
 
 static void decode_memory(const json_t *json, struct sup_memory *out)
@@ -83,12 +101,7 @@ static void decode_memory(const json_t *json, struct sup_memory *out)
     out->slice = decode_amount(json, "slice");
     out->had_oom = json_is_true(json_object_get(json, "oom"));
     out->task_bytes = decode_count(json, "tasks");
-    const json_t *largest = json_object_get(json, "largest");
-    for (size_t i = 0; i < json_array_size(largest) && i < SUP_CONSUMERS_MAX; i++) {
-        const json_t *one = json_array_get(largest, i);
-        out->largest[i] = (struct sup_consumer){sup_text_copy(plug_text(one, "id")),
-                                                decode_count(one, "bytes")};
-    }
+    decode_consumers(json_object_get(json, "largest"), out->largest);
 }
 
 static json_t *encode_volumes(const struct sup_volumes *all)
@@ -107,7 +120,7 @@ static void decode_volumes(json_t *json, struct sup_volumes *out)
     const json_t *bytes;
     json_object_foreach (json, id, bytes) {
         if (json_is_integer(bytes)) {
-            sup_volumes_add(out, id, decode_count(json, id));
+            sup_volumes_add(out, id, decode_count(json, id), 0);
         }
     }
 }

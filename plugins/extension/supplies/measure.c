@@ -10,11 +10,14 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/map.h"
 #include "interfaces/engine_test.h"
 #include "interfaces/tls_ends.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "log_guard.h"
 #include "places.h"
+#include "views/free_space.h"
 
 enum { HANGS_MS = 30 * 1000 };
 
@@ -44,11 +47,7 @@ static void add_purpose(struct sup_disk *d, const char *purpose)
     }
 }
 
-/* devices has the device of each disk of r. */
-static int measure_place(struct sup_report *r,
-                         dev_t *devices,
-                         const char *place,
-                         const char *purpose)
+static int measure_place(struct sup_report *r, const char *place, const char *purpose)
 {
     struct stat st;
     struct statvfs fs;
@@ -60,7 +59,7 @@ static int measure_place(struct sup_report *r,
         return 0; /* nothing can fill it */
     }
     for (size_t i = 0; i < r->disks.count; i++) {
-        if (devices[i] == st.st_dev) {
+        if (r->disks.v[i].device == st.st_dev) {
             add_purpose(&r->disks.v[i], purpose);
             return 0;
         }
@@ -75,8 +74,8 @@ static int measure_place(struct sup_report *r,
         .mount = sup_text_copy(path),
         .purpose = plug_strdup(purpose),
         .bytes = {used, used + (uint64_t)fs.f_bavail * fs.f_frsize},
-        .inodes = {fs.f_files - fs.f_ffree, fs.f_files}};
-    devices[r->disks.count] = st.st_dev;
+        .inodes = {fs.f_files - fs.f_ffree, fs.f_files},
+        .device = st.st_dev};
     MU_VEC_PUSH(&r->disks, d);
     return 0;
 }
@@ -108,20 +107,72 @@ static uint64_t read_count(const char *path)
                                                                   : 0;
 }
 
+static void add_to_sum(struct mu_map *sums, const char *id, uint64_t bytes)
+{
+    uint64_t *sum = mu_map_get(sums, id);
+    if (sum == NULL) {
+        sum = PLUG_NEW(uint64_t);
+        (void)mu_map_add(sums, id, sum); /* the key is new */
+    }
+    *sum += bytes;
+}
+
+/* Releases `sums`. */
+static void rank_sums(struct mu_map *sums, struct sup_consumer largest[SUP_CONSUMERS_MAX])
+{
+    mu_map_foreach (e, sums) {
+        mu_auto_free uint64_t *bytes = e->value;
+        sup_consumers_rank(largest, e->key, *bytes);
+    }
+    mu_map_release(sums);
+}
+
+static void find_largest_logs(const struct mu_pairs *sandboxes, struct sup_disk *d)
+{
+    struct mu_map sums = {0};
+    for (size_t i = 0; i < sandboxes->count; i++) {
+        char app_id[MU_APP_ID_MAX];
+        const char *task_id = sandboxes->v[i].value;
+        add_to_sum(&sums, mu_app_of_task(task_id, app_id) ? app_id : task_id,
+                   sup_logs_measure(sandboxes->v[i].key, d->device));
+    }
+    rank_sums(&sums, d->logs);
+}
+
+/* The id of an app's volume is APP#PATH#HOME, with '_' for each '/' of the app. */
+static void find_largest_volumes(const struct sup_volumes *all, struct sup_disk *d)
+{
+    struct mu_map sums = {0};
+    for (size_t i = 0; i < all->list.count; i++) {
+        const struct sup_volume *v = &all->list.v[i];
+        mu_auto_free char *app = plug_format("/%.*s", (int)strcspn(v->id, "#"), v->id);
+        for (char *at = app; (at = strchr(at, '_')) != NULL;) {
+            *at = '/';
+        }
+        add_to_sum(&sums, strchr(v->id, '#') != NULL ? app : v->id,
+                   v->device == d->device ? v->bytes : 0);
+    }
+    rank_sums(&sums, d->volumes);
+}
+
 static void run_measurement(void *arg)
 {
     struct sup_meter *m = arg;
     struct sup_report *r = &m->next;
-    dev_t devices[SUP_LIST_MAX] = {0};
     for (size_t i = 0; i < m->places.count; i++) {
         /* Most hosts lack some of these places. */
-        (void)measure_place(r, devices, m->places.v[i].key, m->places.v[i].value);
+        (void)measure_place(r, m->places.v[i].key, m->places.v[i].value);
     }
     for (size_t i = 0; i < m->dirs.count; i++) {
-        int rc = measure_place(r, devices, m->dirs.v[i], "--supplies_dirs");
+        int rc = measure_place(r, m->dirs.v[i], "--supplies_dirs");
         if (rc < 0 && r->failure == NULL) {
             r->failure = plug_format("%.100s: %s. Correct --supplies_dirs", m->dirs.v[i],
                                      mu_strerror(rc));
+        }
+    }
+    for (size_t i = 0; i < r->disks.count; i++) {
+        if (strstr(r->disks.v[i].purpose, PLUG_PURPOSE_WORK_DIR) != NULL) {
+            find_largest_logs(&m->sandboxes, &r->disks.v[i]);
         }
     }
     sup_memory_measure(&m->memory, m->began_ms, r);
@@ -170,10 +221,14 @@ static void on_measurement_done(void *arg)
     struct sup_meter *m = arg;
     m->is_busy = false;
     mu_pairs_release(&m->places);
+    mu_pairs_release(&m->sandboxes);
     sup_report_release(&m->latest);
     m->latest = m->next;
     m->latest.platform = plug_own_platform();
     sup_volume_gauge_poll(&m->volumes, m->core, m->jobs, &m->latest.volumes);
+    for (size_t i = 0; i < m->latest.disks.count; i++) {
+        find_largest_volumes(&m->latest.volumes, &m->latest.disks.v[i]);
+    }
     m->next = (struct sup_report){0};
     m->measured_cb(m->arg);
 }
@@ -199,6 +254,7 @@ void sup_meter_measure(struct sup_meter *m)
     add_certificate(&m->next, SUP_ZOOKEEPER, "ZooKeeper", m->zookeeper);
     poll_engine_test(m->host, &m->next);
     sup_places_find(m->host, m->core, m->roles, &m->places);
+    sup_logs_list(m->core, &m->sandboxes);
     sup_memory_find_consumers(m->core, &m->next.memory);
     m->is_busy = true;
     m->began_ms = now_ms;

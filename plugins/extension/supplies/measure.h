@@ -28,7 +28,7 @@ struct sup_meter {
     bool is_busy;
     uint64_t began_ms;
     /* These belong to the worker while is_busy. */
-    struct mu_pairs places;
+    struct mu_pairs places, sandboxes;
     struct sup_report next;
     struct sup_memory_gauge memory;
 };

@@ -55,19 +55,6 @@ static void add_task_memory(void *sums, const void *data)
     *sum += row->latest->mem_rss_bytes;
 }
 
-static void rank_consumer(struct sup_memory *m, const char *id, uint64_t bytes)
-{
-    struct sup_consumer moving = {sup_text_copy(id), bytes};
-    for (size_t i = 0; i < SUP_CONSUMERS_MAX; i++) {
-        if (moving.bytes > m->largest[i].bytes) {
-            const struct sup_consumer smaller = m->largest[i];
-            m->largest[i] = moving;
-            moving = smaller;
-        }
-    }
-    free(moving.id);
-}
-
 void sup_memory_find_consumers(const struct mu_core *core, struct sup_memory *out)
 {
     struct mu_map sums = {0};
@@ -76,7 +63,7 @@ void sup_memory_find_consumers(const struct mu_core *core, struct sup_memory *ou
     mu_map_foreach (e, &sums) {
         mu_auto_free uint64_t *bytes = e->value;
         out->task_bytes += *bytes;
-        rank_consumer(out, e->key, *bytes);
+        sup_consumers_rank(out->largest, e->key, *bytes);
     }
     mu_map_release(&sums);
 }

@@ -10,6 +10,7 @@
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
 #include "kit/openapi.h"
+#include "log_guard.h"
 #include "members.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
@@ -22,6 +23,7 @@ struct supplies {
     struct sup_meter meter;
     struct sup_members members;
     struct sup_probe probe;
+    struct sup_log_guard guard;
     struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
     bool has_rules;                 /* a flag for masters was given */
     bool is_stopping;
@@ -193,6 +195,7 @@ static int supplies_create(const struct mu_host *host,
     struct supplies *s = PLUG_NEW(struct supplies);
     s->host = host;
     s->jobs.host = host;
+    s->guard.jobs = &s->jobs;
     s->probe = (struct sup_probe){.calls = {host, .jobs = &s->jobs},
                                   .stall.timeout_ms = timeout_ms};
     s->rules.disk_percent = (uint32_t)percent;
@@ -221,6 +224,7 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     s->meter.core = core;
     s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
     s->probe.calls.core = core;
+    s->guard.core = core;
     s->probe.is_master = (roles & MU_ROLE_MASTER) != 0;
     plug_routes_init(&s->routes, s->host, core, roles);
     plug_openapi_add(s->host, "supplies", openapi_part);
@@ -248,6 +252,7 @@ static int supplies_start(void *instance, struct mu_error *err)
     sup_meter_start(&s->meter);
     if (rc == 0) {
         sup_probe_start(&s->probe);
+        sup_log_guard_start(&s->guard);
     }
     if (rc == 0 && (s->meter.roles & MU_ROLE_MASTER) != 0) {
         sup_members_start(&s->members);
@@ -262,6 +267,7 @@ static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
     s->meter.volumes.is_stopping = true;
     sup_members_stop(&s->members);
     sup_probe_stop(&s->probe);
+    sup_log_guard_stop(&s->guard);
     plug_jobs_wait(&s->jobs, stopped_cb, arg);
 }
 
@@ -270,6 +276,7 @@ static void supplies_destroy(void *instance)
     struct supplies *s = instance;
     plug_routes_release(&s->routes);
     sup_meter_release(&s->meter);
+    sup_log_guard_release(&s->guard);
     free(s);
 }
 

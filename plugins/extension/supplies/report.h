@@ -3,6 +3,8 @@
 #ifndef SUP_REPORT_H
 #define SUP_REPORT_H
 
+#include <sys/types.h>
+
 #include <muster/task.h>
 
 #include "base/vec.h"
@@ -15,10 +17,19 @@ struct sup_amount {
     uint64_t used, all; /* all is 0 if there is no limit, or it is not known */
 };
 
+enum { SUP_CONSUMERS_MAX = 3 };
+struct sup_consumer {
+    char *id; /* of an app, or of a task that has no app; NULL: the list has ended */
+    uint64_t bytes;
+};
+
 struct sup_disk {
     char *mount;
     char *purpose; /* "--work_dir, Docker" */
     struct sup_amount bytes, inodes;
+    /* The largest users, by their apps. */
+    struct sup_consumer logs[SUP_CONSUMERS_MAX], volumes[SUP_CONSUMERS_MAX];
+    dev_t device; /* it is not sent */
 };
 
 /* These numbers are sent to other versions. */
@@ -34,12 +45,6 @@ struct sup_certificate {
     int64_t from_ms, until_ms;
 };
 
-enum { SUP_CONSUMERS_MAX = 3 };
-struct sup_consumer {
-    char *id; /* of an app, or of a task that has no app; NULL: the list has ended */
-    uint64_t bytes;
-};
-
 struct sup_memory {
     struct sup_amount host, slice; /* bytes */
     bool had_oom;                  /* in the last ten minutes */
@@ -50,6 +55,7 @@ struct sup_memory {
 struct sup_volume {
     char *id;
     uint64_t bytes;
+    dev_t device; /* it is not sent */
 };
 
 struct sup_volumes {
@@ -78,7 +84,14 @@ char *sup_text_copy(const char *text);
 /* The same, with SUP_PROBLEM_MAX. */
 char *sup_problem_copy(const char *text);
 /* Leaves the volume out if the report would get too long. Its usage is then unknown. */
-void sup_volumes_add(struct sup_volumes *all, const char *id, uint64_t bytes);
+void sup_volumes_add(struct sup_volumes *all,
+                     const char *id,
+                     uint64_t bytes,
+                     dev_t device);
+/* Add a consumer to a list that is sorted by size, if it is among the largest. */
+void sup_consumers_rank(struct sup_consumer largest[SUP_CONSUMERS_MAX],
+                        const char *id,
+                        uint64_t bytes);
 void sup_volumes_release(struct sup_volumes *all);
 void sup_report_release(struct sup_report *r);
 

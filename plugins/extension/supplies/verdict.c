@@ -65,17 +65,45 @@ static uint32_t percent_of(struct sup_amount a)
                       : 100 - (uint32_t)(100 * (double)(a.all - a.used) / (double)a.all);
 }
 
+static const char *visible_id(const struct sup_verdict *v, const struct sup_consumer *c)
+{
+    bool may_see =
+        v->host == NULL || v->reader->is_survey ||
+        v->host->may(v->host, v->reader->principal, MU_ACTION_VIEW_APPS, c->id);
+    return may_see ? c->id : "another app";
+}
+
+/* Merge the two sorted lists. A user below 1 MB is not worth a mention. */
+static void
+put_disk_users(const struct sup_verdict *v, const struct sup_disk *d, struct mu_buf *out)
+{
+    const struct sup_consumer *log = d->logs, *volume = d->volumes;
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX; i++) {
+        bool is_log = log->bytes > volume->bytes;
+        const struct sup_consumer *c = is_log ? log++ : volume++;
+        if (c->bytes >> 20 == 0) {
+            return;
+        }
+        (void)mu_buf_printf(
+            out, "%s%s of %s %" PRIu64 " MB",
+            i > 0 ? ", " : ". Largest users: ", is_log ? "logs" : "volumes",
+            visible_id(v, c), c->bytes >> 20);
+    }
+}
+
 static void
 judge_disk(struct sup_verdict *v, const struct sup_subject *s, const struct sup_disk *d)
 {
     if (percent_of(d->bytes) > v->rules.disk_percent) {
         uint64_t free_mb = (d->bytes.all - d->bytes.used) >> 20;
         bool is_much = free_mb >= 10240;
+        MU_AUTO_BUF(users, 4096);
+        put_disk_users(v, d, &users);
         char *text = plug_format(
             "the disk %s of %s is %u%% full, with %" PRIu64
-            " %s left for %s. Free some space, or enlarge the disk%s",
+            " %s left for %s%s. Free some space, or enlarge the disk%s",
             d->mount, s->host, percent_of(d->bytes), is_much ? free_mb >> 10 : free_mb,
-            is_much ? "GB" : "MB", d->purpose,
+            is_much ? "GB" : "MB", d->purpose, mu_buf_str(&users),
             s->is_agent ? ". 'muster volume move' takes a volume to another host" : "");
         tell_of_disk(v, s, "disk", d->mount, text, free_mb < FULL_MB);
     }
@@ -115,11 +143,8 @@ put_consumers(const struct sup_verdict *v, const struct sup_memory *m, struct mu
     (void)mu_buf_puts(out, ". Largest consumers: ");
     for (size_t i = 0; i < SUP_CONSUMERS_MAX && m->largest[i].id != NULL; i++) {
         const struct sup_consumer *c = &m->largest[i];
-        bool may_see =
-            v->host == NULL || v->reader->is_survey ||
-            v->host->may(v->host, v->reader->principal, MU_ACTION_VIEW_APPS, c->id);
         (void)mu_buf_printf(out, "%s%s %" PRIu64 " MB", i > 0 ? ", " : "",
-                            may_see ? c->id : "another app", c->bytes >> 20);
+                            visible_id(v, c), c->bytes >> 20);
     }
     if (m->host.used > m->task_bytes) {
         (void)mu_buf_printf(out, "; outside of tasks %" PRIu64 " MB",

@@ -56,7 +56,7 @@ static void scan_root(struct sup_volume_gauge *g, const char *root)
         g->file_count++;
         is_complete &= count_entry(e, &bytes);
         if (is_volume && e->fts_info == FTS_DP && is_complete) {
-            sup_volumes_add(&g->next, e->fts_name, bytes);
+            sup_volumes_add(&g->next, e->fts_name, bytes, device);
         }
     }
     (void)fts_close(tree); /* nothing was written */
@@ -101,7 +101,8 @@ void sup_volume_gauge_poll(struct sup_volume_gauge *g,
                            struct sup_volumes *out)
 {
     for (size_t i = 0; i < g->latest.list.count; i++) {
-        sup_volumes_add(out, g->latest.list.v[i].id, g->latest.list.v[i].bytes);
+        const struct sup_volume *v = &g->latest.list.v[i];
+        sup_volumes_add(out, v->id, v->bytes, v->device);
     }
     g->host = jobs->host;
     uint64_t now_ms = g->host->now_ms(g->host);

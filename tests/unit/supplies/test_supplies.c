@@ -10,6 +10,7 @@
 
 #include "codec.h"
 #include "kit/alloc.h"
+#include "log_guard.h"
 #include "stall.h"
 #include "verdict.h"
 
@@ -66,6 +67,10 @@ static void each_amount_has_its_threshold(void **state)
         {"'disks':[{'bytes':{'used':900,'all':1000}}]", 0, ""},
         {"'disks':[{'mount':'/a\\n','bytes':{'used':901,'all':1000}}]", 1,
          "/a? of h0 is 91% full"},
+        {"'disks':[{'bytes':{'used':95,'all':100},'volumes':[{'id':'/"
+         "db','bytes':3145728}],"
+         "'logs':[{'id':'/a','bytes':5242880},{'id':'/b','bytes':9}]}]",
+         1, "Largest users: logs of /a 5 MB, volumes of /db 3 MB. Free"},
         {"'disks':[{'bytes':{'used':2000,'all':1000}}]", 1, "100% full, with 0 MB"},
         {"'disks':[{'bytes':{'used':-1,'all':1000}},7]", 0, ""},
         {"'disks':[{'inodes':{'used':95,'all':100}}]", 1, "5 files left"},
@@ -97,6 +102,24 @@ static void each_amount_has_its_threshold(void **state)
         assert_int_equal(h.count, rows[i].count);
         assert_non_null(strstr(h.last, rows[i].text));
         assert_int_equal(judge(rows[i].members, 1, false, true).count, 0);
+    }
+}
+
+static void the_largest_logs_give_way_first(void **state)
+{
+    static const uint64_t sizes[] = {3000000, 9000000, 100, 5000000};
+    static const struct {
+        uint64_t shortage, ceiling;
+    } rows[] = {
+        {1000000, 8000000},
+        {6000000, 4000000},
+        {11000000, 2000000},
+        {99000000, 65536},
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        assert_int_equal(sup_logs_ceiling(sizes, PLUG_COUNT_OF(sizes), rows[i].shortage),
+                         rows[i].ceiling);
     }
 }
 
@@ -219,6 +242,7 @@ static void only_the_status_cuts_a_long_list(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_largest_logs_give_way_first),
         cmocka_unit_test(each_amount_has_its_threshold),
         cmocka_unit_test(the_notice_of_a_certificate_follows_its_lifetime),
         cmocka_unit_test(the_clock_that_differs_from_most_is_named),
