@@ -44,11 +44,11 @@ struct param {
 /* Split "key=value". The caller frees *out_key. */
 static int split_pair(const char *text, char **out_key, struct mu_error *err)
 {
-    size_t len = strcspn(text, "=");
-    if (len == 0 || text[len] == '\0') {
+    const char *equals = strchr(text, '=');
+    if (equals == NULL || equals == text) {
         return mu_fail(err, MU_E_INVALID, "'%s' is not key=value", text);
     }
-    *out_key = plug_copy(text, len);
+    *out_key = plug_copy(text, (size_t)(equals - text));
     return 0;
 }
 
@@ -449,7 +449,7 @@ struct dkr_log_size dkr_params_log_size(const struct mu_pairs *list)
     int64_t bytes = 0, files = 0;
     for (size_t i = 0; i < list->count; i++) {
         const char *key = list->v[i].key + strspn(list->v[i].key, "-");
-        const char *value = list->v[i].value;
+        const char *value = list->v[i].value != NULL ? list->v[i].value : "";
         /* An invalid number sets no limit here. The engine refuses it. */
         if (dkr_equal(key, "log-driver")) {
             driver = value;
