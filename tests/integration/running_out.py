@@ -236,7 +236,6 @@ def a_clock_that_was_ahead_misdates_no_later_change():
 
 if __name__ == "__main__":
     check(ha_clock.LIBRARY, "the package faketime is installed")
-    cluster.main(logs_give_way_to_a_volume,
-                 an_agents_disks_files_and_ports_are_announced, a_standbys_disk_is_announced_also_when_it_leads, certificates_of_hosts_and_their_ca_are_announced,
+    cluster.main(an_agents_disks_files_and_ports_are_announced, a_standbys_disk_is_announced_also_when_it_leads, certificates_of_hosts_and_their_ca_are_announced,
                  the_leader_makes_the_problems_of_jobs_and_services, a_clock_that_was_ahead_misdates_no_later_change,
-                 the_limits_of_people_are_announced_to_those_who_can_act, *cluster.if_long(the_room_for_secrets_is_announced))
+                 the_limits_of_people_are_announced_to_those_who_can_act, *cluster.if_long(the_room_for_secrets_is_announced, logs_give_way_to_a_volume))
