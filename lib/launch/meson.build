@@ -1,1 +1,1 @@
-mu_launch = static_library('mu_launch', 'constraints.c', 'env.c', 'group_quota.c', 'matcher.c', 'network.c', 'ports.c', 'quota.c', 'runtime.c', 'task_info.c', kwargs: lib_kwargs, link_with: [mu_base, plug_common])
+mu_launch = static_library('mu_launch', 'constraints.c', 'drained.c', 'env.c', 'group_quota.c', 'matcher.c', 'network.c', 'ports.c', 'quota.c', 'runtime.c', 'task_info.c', kwargs: lib_kwargs, link_with: [mu_base, plug_common])

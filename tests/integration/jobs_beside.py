@@ -172,7 +172,7 @@ def a_drain_lets_a_run_finish_until_its_deadline(c):
         following.send_signal(signal.SIGINT)
         following.wait(60)
     late = beside(c, "image", "true")
-    waits_for(c, late, "drained")
+    waits_for(c, late, "muster node undrain 127.0.0.1")
     let_go(c, task)
     ended(c, quick)
     muster(c, "node", "drain", "127.0.0.1", "--force")

@@ -184,6 +184,13 @@ static void without_hosts_that_take_tasks_the_reason_says_why(void **state)
     mu_buf_clear(&out);
     assert_true(mst_room_explain(&room, app, &out));
     assert_string_equal(mu_buf_str(&out), "no host takes tasks (h1: its disk is full)");
+    room.drained_host = "h2";
+    mu_buf_clear(&out);
+    assert_true(mst_room_explain(&room, app, &out));
+    assert_non_null(
+        strstr(mu_buf_str(&out), "; h2 is drained ('muster node undrain h2'"));
+    (void)mu_app_add_disk(app);
+    assert_false(mst_room_explain(&room, app, &out));
     mu_buf_release(&out);
     mu_app_unref(app);
     mst_room_release(&room);

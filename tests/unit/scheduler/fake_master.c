@@ -307,8 +307,10 @@ int fake_list_agents(
     void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
 {
     struct world *w = arg;
-    (void)key;
     for (size_t i = 0; i < WORLD_AGENTS && type == MU_Q_AGENTS; i++) {
+        if (key != NULL && strcmp(key, w->agents[i].id.s) != 0) {
+            continue;
+        }
         struct mu_resources used = {0};
         mu_map_foreach (e, &w->tasks) {
             const struct fake_task *t = e->value;
@@ -318,6 +320,9 @@ int fake_list_agents(
         }
         const struct mu_resources *total = &w->agents[i].total;
         cb(cb_arg, &(struct mu_agent_row){.id = w->agents[i].id.s,
+                                          .hostname = w->agents[i].host,
+                                          .connected = w->agents[i].is_up,
+                                          .deactivated = w->agents[i].is_drained,
                                           .total = total,
                                           .total_detailed = total,
                                           .used_detailed = &used});

@@ -757,6 +757,21 @@ static void open_on_one_host(struct world *w, struct mu_app *a)
     join(w, 2);
 }
 
+static void a_waiting_instance_names_the_drained_host(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    fake_drain(&w, 0);
+    put_and_wait(&w, with_volume(web_of("v1", 1)));
+    fake_drain(&w, 1);
+    put_and_wait(&w, make_app("/a", 1));
+    assert_has(view_queue(&w, "/web").waiting_for, "'muster node undrain h1'");
+    assert_has(view_queue(&w, "/a").waiting_for, "'muster node undrain h0'");
+    assert_has(view_deployment(&w).waiting_for, "h0 is drained");
+    world_close(&w);
+}
+
 static void scaling_crashes_and_drains_fill_the_emptiest_hosts(void **state)
 {
     struct world w;
@@ -1047,6 +1062,7 @@ int main(void)
         cmocka_unit_test(a_move_names_the_quota_that_holds_it_back),
         cmocka_unit_test(a_scheduler_apart_from_its_master_refuses_both),
         cmocka_unit_test(a_missing_port_is_explained),
+        cmocka_unit_test(a_waiting_instance_names_the_drained_host),
         cmocka_unit_test(scaling_crashes_and_drains_fill_the_emptiest_hosts),
         cmocka_unit_test(each_kind_of_release_spreads),
         cmocka_unit_test(stand_ins_spread_and_their_surplus_keeps_the_spread),

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/drained_host.h"
 #include "apps/port_check.h"
 #include "apps/task_key.h"
 #include "kit/alloc.h"
@@ -121,6 +122,9 @@ static void on_agent(void *arg, const void *row)
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
+    if (plug_awaits_undrain(a) && c->room.drained_host == NULL) {
+        c->room.drained_host = n->host;
+    }
     /* An active agent that waits for something accepts no new tasks. */
     if (a->active && waiting_for == NULL) {
         mst_room_add(&c->room, a->hostname, a->total, a->used);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/drained_host.h"
 #include "kit/alloc.h"
 #include "verdict/words.h"
 
@@ -124,13 +125,10 @@ static void put_scarce(const struct mst_room *r,
     }
 }
 
-bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_buf *out)
+static bool explain_lack(struct mst_room *r, const struct mu_app *app, struct mu_buf *out)
 {
     const int64_t wanted[MST_ROOM_KINDS] = {app->cpus_milli, app->mem_milli,
                                             app->disk_milli, (int64_t)app->gpus * 1000};
-    if (r->is_unknown) {
-        return false;
-    }
     if (r->count == 0 && r->closed_host != NULL) {
         (void)mu_buf_printf(out, "no host takes tasks (%s: %s)", r->closed_host,
                             r->closed_why);
@@ -161,4 +159,19 @@ bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_bu
         (void)mu_buf_puts(out, " free at the same time");
     }
     return !r->fits;
+}
+
+bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_buf *out)
+{
+    /* Only the scheduler knows whether a drained host has the app's volumes. */
+    bool may_need_drained_host =
+        r->drained_host != NULL && app->disk_count + app->borrows.count > 0;
+    if (r->is_unknown || may_need_drained_host || !explain_lack(r, app, out)) {
+        return false;
+    }
+    if (r->drained_host != NULL) {
+        (void)mu_buf_printf(out, "; " PLUG_DRAINED_FORMAT, r->drained_host,
+                            r->drained_host);
+    }
+    return true;
 }

@@ -20,6 +20,7 @@ struct mst_room {
     size_t count, cap;
     /* A connected host that accepts no tasks, and the reason. Borrowed. NULL: none. */
     const char *closed_host, *closed_why;
+    const char *drained_host; /* borrowed; NULL: none */
     /* For each resource, the index of the host with the largest total amount, and the
      * index of the host with the largest free amount. */
     size_t largest[MST_ROOM_KINDS], freest[MST_ROOM_KINDS];

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "launch/drained.h"
 #include "launch/ports.h"
 #include "launch/quota.h"
 #include "machine/apps/apps.h"
@@ -31,6 +32,7 @@ struct holdup_detail {
 
 struct holdups {
     struct quota_cache *quotas;
+    struct drained_cache *drained;
     struct holdup_detail *kept; /* of the text that a view is writing */
 };
 
@@ -38,12 +40,14 @@ struct holdups *holdups_create(void)
 {
     struct holdups *h = MU_NEW(struct holdups);
     h->quotas = quota_cache_create();
+    h->drained = drained_cache_create();
     return h;
 }
 
 void holdups_destroy(struct holdups *h)
 {
     quota_cache_destroy(h->quotas);
+    drained_cache_destroy(h->drained);
     free(h->kept);
     free(h);
 }
@@ -112,6 +116,21 @@ bool holdups_put_quota(const struct scheduler *s,
     }
     holdups_keep_quota(s, out, &detail);
     return true;
+}
+
+/* ---- drains ---- */
+
+bool holdups_put_drain(const struct scheduler *s,
+                       const char *agent_id,
+                       uint64_t now_ms,
+                       const char *before,
+                       struct mu_buf *out)
+{
+    const struct drained_question question = {.agent_id = agent_id,
+                                              .now_ms = now_ms,
+                                              .query_master = s->cfg.query_master,
+                                              .query_arg = s->cfg.explain_arg};
+    return drained_explain(s->holdups->drained, &question, before, out);
 }
 
 /* ---- ports ---- */

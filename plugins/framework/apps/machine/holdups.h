@@ -1,6 +1,6 @@
-/* Names what holds an app back, where an offer does not show it: a quota, or the task
- * that has a wanted port. These functions read the master's views when a user asks, so
- * they cost nothing while offers are matched. A master in another process has no such
+/* Names what holds an app back, where an offer does not show it: a quota, a drain, or the
+ * task that has a wanted port. These functions read the master's views when a user asks,
+ * so they cost nothing while offers are matched. A master in another process has no such
  * views.
  *
  * The other task and the numbers of the quota are not for everybody. So these functions
@@ -27,6 +27,13 @@ void holdups_destroy(struct holdups *h);
 bool holdups_put_quota(const struct scheduler *s,
                        const struct mu_app *app,
                        uint64_t now_ms,
+                       struct mu_buf *out);
+/* If this agent is drained, append `before`, its name and the command that ends the
+ * drain, and return true. With an agent_id of NULL, any agent counts. */
+bool holdups_put_drain(const struct scheduler *s,
+                       const char *agent_id,
+                       uint64_t now_ms,
+                       const char *before,
                        struct mu_buf *out);
 /* An offer of this agent has lacked a fixed port of the app. Append " (held by
  * another task)", or advice if the app itself has the port or if no agent has it at all.

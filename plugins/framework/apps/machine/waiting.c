@@ -353,28 +353,35 @@ static bool put_own_hold(const struct scheduler *s,
 
 /* Returns true if the app must go to the host of another app's volumes, and then says why
  * it is not there yet. */
-static bool
-put_tie(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out)
+static bool put_tie(const struct scheduler *s,
+                    const struct sched_app *a,
+                    uint64_t now_ms,
+                    struct mu_buf *out)
 {
     const struct mu_app *def = a->launch.def;
     const struct sched_home *h = def->borrows.count > 0 ? lending_find(s, def, NULL, NULL)
                                  : def->disk_count > 0  ? lending_anchor(s, a->id)
                                                         : NULL;
-    const char *refusal = needs_refusal(&a->launch);
-    if (h != NULL) {
-        (void)mu_buf_printf(out, "the app must be on %s, which has the volumes of %s: %s",
-                            h->host, plug_name_beside(def, h->app_id),
-                            refusal[0] != '\0'
-                                ? refusal
-                                : "there is no offer of this host ('muster node list' "
-                                  "shows whether it has capacity and takes tasks)");
+    if (h == NULL) {
+        return false;
     }
-    return h != NULL;
+    const char *refusal = needs_refusal(&a->launch);
+    (void)mu_buf_printf(out,
+                        "the app must be on %s, which has the volumes of %s: ", h->host,
+                        plug_name_beside(def, h->app_id));
+    if (!holdups_put_drain(s, h->agent_id.s, now_ms, "", out)) {
+        (void)mu_buf_puts(out, refusal[0] != '\0'
+                                   ? refusal
+                                   : "there is no offer of this host ('muster node list' "
+                                     "shows whether it has capacity and takes tasks)");
+    }
+    return true;
 }
 
 static void put_awaited_home(const struct scheduler *s,
                              const struct mu_app *def,
                              const struct sched_home *h,
+                             uint64_t now_ms,
                              struct mu_buf *out)
 {
     const struct match_request in = {.app = def,
@@ -387,6 +394,10 @@ static void put_awaited_home(const struct scheduler *s,
                           absence_has_agent_on(s, h->host);
     if (h->is_missing || is_reinstalled) {
         missing_put_waiting(s, def, h, out);
+    } else if (holdups_put_drain(
+                   s, h->agent_id.s, now_ms,
+                   "the instance waits for the host of its volumes: ", out)) {
+        return;
     } else if (h->resize.why != NULL) {
         (void)mu_buf_printf(
             out, "the instance waits for capacity on %s, which has its volumes: %s",
@@ -397,12 +408,37 @@ static void put_awaited_home(const struct scheduler *s,
     } else if (launch_network_bars(s->cfg.network, def, h->agent_id.s, out)) {
         (void)mu_buf_puts(out, "; this host has the volumes of the instance");
     } else {
-        /* The host may be drained, unreachable or full. Only the master knows which. */
+        /* The host may be rebooting, unreachable or full. Only the master knows which. */
         (void)mu_buf_printf(
             out,
             "the instance waits for an offer of %s, which has its volumes "
             "('muster node list' shows whether this host takes tasks)",
             h->host);
+    }
+}
+
+/* The instance may start on any host, but none has taken it. */
+static void put_lack_of_host(const struct scheduler *s,
+                             const struct sched_app *a,
+                             uint64_t now_ms,
+                             struct mu_buf *out)
+{
+    if (needs_refusal(&a->launch)[0] != '\0') {
+        const struct need *n = a->launch.need;
+        put_refusal(s, a, needs_refusal(&a->launch), n != NULL ? &n->refused_agent : NULL,
+                    n != NULL ? n->missed_port : 0, out);
+        (void)holdups_put_drain(s, NULL, now_ms, "; ", out);
+    } else if (holdups_put_drain(s, NULL, now_ms, "there is no offer yet, and ", out)) {
+        return;
+    } else if (without_offers_ms(s, now_ms) > 0) {
+        (void)mu_buf_printf(out,
+                            "there has been no offer for %" PRIu64
+                            " s: the agents have no free resources, other frameworks "
+                            "hold the offers, or the agents take no tasks ('muster node "
+                            "list' and GET /health on an agent say why)",
+                            without_offers_ms(s, now_ms) / 1000);
+    } else {
+        (void)mu_buf_puts(out, "there is no offer yet");
     }
 }
 
@@ -433,9 +469,9 @@ void waiting_put_launch(const struct scheduler *s,
     } else if (put_own_hold(s, a, now_ms, out)) {
         return;
     } else if (awaited_home(s, a) != NULL) {
-        put_awaited_home(s, a->launch.def, awaited_home(s, a), out);
+        put_awaited_home(s, a->launch.def, awaited_home(s, a), now_ms, out);
     } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
-               put_tie(s, a, out)) {
+               put_tie(s, a, now_ms, out)) {
         return;
     } else if (vacancies_keep_waiting(s, a)) {
         (void)mu_buf_puts(out, "the free capacity is held for another app's replacement");
@@ -444,19 +480,8 @@ void waiting_put_launch(const struct scheduler *s,
                                "fewer instances of the app");
     } else if (slots_find_vacant(a) != NULL) {
         put_vacancy(s, a, out);
-    } else if (needs_refusal(&a->launch)[0] != '\0') {
-        const struct need *n = a->launch.need;
-        put_refusal(s, a, needs_refusal(&a->launch), n != NULL ? &n->refused_agent : NULL,
-                    n != NULL ? n->missed_port : 0, out);
-    } else if (without_offers_ms(s, now_ms) > 0) {
-        (void)mu_buf_printf(out,
-                            "there has been no offer for %" PRIu64
-                            " s: the agents have no free resources, other frameworks "
-                            "hold the offers, or the agents take no tasks ('muster node "
-                            "list' and GET /health on an agent say why)",
-                            without_offers_ms(s, now_ms) / 1000);
     } else {
-        (void)mu_buf_puts(out, "there is no offer yet");
+        put_lack_of_host(s, a, now_ms, out);
     }
 }
 

@@ -1,6 +1,7 @@
 /* The order of a step: which file handles an event, and which consequences follow. */
 #include "machine/machine.h"
 
+#include "launch/drained.h"
 #include "launch/quota.h"
 #include "machine/attempts.h"
 #include "machine/commands.h"
@@ -60,6 +61,7 @@ struct jobs_machine *jobs_machine_create(const struct jobs_config *cfg)
     mu_list_init(&m->batches);
     m->store_at_ms = MU_NEVER_MS;
     m->quotas = quota_cache_create();
+    m->drained = drained_cache_create();
     return m;
 }
 
@@ -88,6 +90,7 @@ void jobs_machine_destroy(struct jobs_machine *m)
     forget_leadership(m);
     jobs_effects_release(&unheard);
     quota_cache_destroy(m->quotas);
+    drained_cache_destroy(m->drained);
     mu_strings_release(&m->cfg_texts);
     free(m);
 }

@@ -162,6 +162,7 @@ struct jobs_machine {
     bool has_new_roles;    /* the master does not know all of them */
     struct mu_map accepts; /* offer id -> struct jobs_accept */
     struct quota_cache *quotas;
+    struct drained_cache *drained;
     uint64_t revives, revived_ms, revive_at_ms, declines;
 
     uint32_t link; /* enum jobs_link */

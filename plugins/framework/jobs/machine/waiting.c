@@ -6,6 +6,7 @@
 #include <muster/buf.h>
 #include <muster/time.h>
 
+#include "launch/drained.h"
 #include "launch/quota.h"
 
 #define PARENTS_NAMED 10u
@@ -17,7 +18,6 @@ static void note_host_state(void *arg, const void *row)
     *(const char **)arg = !a->connected                   ? "its agent is away"
                           : a->silence != MU_SILENCE_NONE ? "it does not respond"
                           : a->drain != MU_DRAIN_NONE     ? "it is drained"
-                          : a->deactivated                ? "it is deactivated"
                                                           : NULL;
 }
 
@@ -45,6 +45,19 @@ static char *wait_for_offer(const struct jobs_machine *m,
                    : mu_xstrdup("The run waits for the connection to the master.");
     }
     const char *host = l->launch.host != NULL ? l->launch.host : l->launch.agent_id.s;
+    bool is_tied = !MU_ID_EMPTY(l->launch.agent_id);
+    MU_AUTO_BUF(drain, 1024);
+    const struct drained_question about_drains = {
+        .agent_id = is_tied ? l->launch.agent_id.s : NULL,
+        .now_ms = m->now.mono_ms,
+        .query_master = m->cfg.lookups.query_master,
+        .query_arg = m->cfg.lookups.arg,
+    };
+    bool has_drain = drained_explain(m->drained, &about_drains, ", and ", &drain);
+    if (has_drain && is_tied) {
+        return mu_xasprintf("The run waits for the host of its volumes%s.",
+                            mu_buf_str(&drain));
+    }
     const char *why = why_host_is_out(m, l->launch.agent_id.s);
     if (why != NULL) {
         return mu_xasprintf("The run waits for %s, which has the volumes, but %s.", host,
@@ -63,10 +76,13 @@ static char *wait_for_offer(const struct jobs_machine *m,
         return mu_xasprintf("The run waits for quota: %s.", mu_buf_str(&quota));
     }
     if (l->need->refusal[0] != '\0') {
-        return mu_xasprintf("The run waits for a host that can take it: %s.",
-                            l->need->refusal);
+        return mu_xasprintf("The run waits for a host that can take it: %s%s.",
+                            l->need->refusal, mu_buf_str(&drain));
     }
-    if (!MU_ID_EMPTY(l->launch.agent_id)) {
+    if (has_drain) {
+        return mu_xasprintf("The run waits for a host%s.", mu_buf_str(&drain));
+    }
+    if (is_tied) {
         return mu_xasprintf(
             "The run waits for free capacity on %s, which has the volumes.", host);
     }
