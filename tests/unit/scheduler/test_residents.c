@@ -549,10 +549,17 @@ static void a_drain_stops_an_instance_after_the_other_apps_have_moved(void **sta
     assert_int_equal(w.kills, 0);
     assert_non_null(strstr(view_task(&w, fake_nth(&w, "/db", 0)).waiting_for,
                            "the other tasks of its host to move"));
+    /* A job still runs on the host when the other app has left. */
+    w.agents[0].has_others = true;
+    fake_host_state(&w, 0);
     fake_reactivate(&w, 1);
     world_run(&w);
     world_advance(&w, 10000);
     assert_int_equal(fake_task(&w, fake_nth(&w, "/web", 0))->agent, 1);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    w.agents[0].has_others = false;
+    fake_host_state(&w, 0);
+    world_run(&w);
     assert_int_equal(fake_count(&w, "/db", false, NULL), 0);
     world_close(&w);
 }

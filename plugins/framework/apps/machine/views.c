@@ -130,8 +130,9 @@ static bool moves_explain(const struct scheduler *s,
     } else if (g.mode == GOAL_RESTART) {
         (void)mu_buf_puts(out, "its app's running deployment to replace it");
     } else if (agents_must_outlast_others(t)) {
-        (void)mu_buf_puts(out, "the other tasks of its host to move, since their "
-                               "replacements may need it");
+        (void)mu_buf_puts(out,
+                          "the other tasks of its host to move or finish, since they "
+                          "may need it");
     } else if (p.is_forbidden) {
         (void)mu_buf_puts(out, FORBIDDEN);
     } else if (is_coming) {

@@ -45,7 +45,7 @@ static void tell_tasks(struct scheduler *s, const struct mu_agent_id *id, uint32
     }
     uint32_t changed = agent->state ^ state;
     agent->state = state;
-    if ((changed & (MU_HOST_IS_SILENT | MU_HOST_SEEMS_DEAD)) != 0) {
+    if ((changed & (MU_HOST_IS_SILENT | MU_HOST_SEEMS_DEAD | MU_HOST_HAS_OTHERS)) != 0) {
         mu_list_each (struct sched_task, t, &agent->tasks, on_agent) {
             task_touch(s, t);
         }

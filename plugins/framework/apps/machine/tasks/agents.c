@@ -148,7 +148,8 @@ static bool has_moving_tasks(const struct sched_agent *a)
 
 bool agents_must_outlast_others(const struct sched_task *t)
 {
-    return is_bound_to_agent(t) && has_moving_tasks(t->agent);
+    return is_bound_to_agent(t) &&
+           ((t->agent->state & MU_HOST_HAS_OTHERS) != 0 || has_moving_tasks(t->agent));
 }
 
 void agents_task_has_left(struct scheduler *s, const struct sched_task *t)

@@ -54,8 +54,9 @@ struct agent_share agents_share(const struct scheduler *s,
                                 const struct mu_agent_id *id,
                                 const struct sched_app *app);
 
-/* A task with persistent volumes leaves its agent after the tasks that can move. Their
- * replacements may need it to start, and it stays down until the agent takes tasks. */
+/* A task with persistent volumes leaves its agent after the tasks that can move, and
+ * after those of other frameworks, such as the runs of jobs. Replacements and runs may
+ * need it, and it stays down until the agent takes tasks. */
 bool agents_must_outlast_others(const struct sched_task *t);
 /* A leaving task has ended. Mark the apps that have waited for it. */
 void agents_task_has_left(struct scheduler *s, const struct sched_task *t);
