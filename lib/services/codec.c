@@ -783,6 +783,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_number(&w, "bad", line->bad);
     put_number(&w, "slow", line->slow);
     put_number(&w, "not_503", line->not_503);
+    put_number(&w, "repeated", line->repeated);
     if (line->type == SVC_LINE_PATH) {
         mu_jw_kv_string(&w, "path", path_states[line->path]);
         put_number(&w, "mtu", line->mtu);
@@ -837,6 +838,8 @@ static void decode_requests(const json_t *o, struct svc_line *line, const char *
     line->slow = as_number(get_member(o, "slow"), "slow", (int64_t)line->requests, bad);
     line->not_503 =
         as_number(get_member(o, "not_503"), "not_503", (int64_t)line->bad, bad);
+    line->repeated =
+        as_number(get_member(o, "repeated"), "repeated", (int64_t)line->not_503, bad);
 }
 
 static void drop_entries(struct svc_line *line)

@@ -71,8 +71,9 @@ enum svc_line_type {
      * has noticed a change by itself). A new connection starts with all paths unknown. */
     SVC_LINE_PATH,
 
-    /* From a host: requests, bad, slow and not_503 since its last such line. Either id:
-     * an instance, and its agent_id. Or service_id: the requests found no instance. */
+    /* From a host: requests, bad, slow, not_503 and repeated since its last such line.
+     * Either id: an instance, and its agent_id. Or service_id: the requests found no
+     * instance. */
     SVC_LINE_REQUESTS,
 
     /* From a host; id: an instance; service_id, port_id; is_gateway: which of its proxies
@@ -138,7 +139,8 @@ struct svc_line {
     const char *port_id;
     uint64_t open;
     uint64_t requests, bad, slow;
-    uint64_t not_503; /* see <muster/request_counts.h> */
+    uint64_t not_503;  /* see <muster/request_counts.h> */
+    uint64_t repeated; /* the part of not_503 that a proxy has sent again */
     uint64_t probe, round_trip_us, loss_percent;
     uint32_t path; /* enum svc_path */
     uint16_t mtu;

@@ -142,7 +142,7 @@ class Proxy:
         shutil.rmtree(self.root)
 
     def start(self, *lines):
-        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "not_503": {}, "site": {}}
+        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "not_503": {}, "repeated": {}, "site": {}}
         self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties, self.ip],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
@@ -430,6 +430,7 @@ def each_request_is_counted_once_for_its_instance():
                 counted(name, *numbers)
         for name, count in ("error", "1"), ("closed", "1"), ("maintenance", "0"), ("timed-maintenance", "0"):
             wait(lambda: p.said["not_503"].get(instance(f"/{name}", a)["id"]) == count, f"a 503 is told from other failures: {name}")
+        wait(lambda: p.said["repeated"].get(instance("/closed-twice", a)["id"]) == "1", "only the first of two attempts was repeated")
         wait(lambda: p.said["requests"].get(instance("/pair", dead)["id"]) in [(k, k, 0) for k in (1, 2, 3)], "a refusal counts against its instance")
         p.apply(instance("/calm", a, "leaving"))
         counted("calm", 1, 0, 0)

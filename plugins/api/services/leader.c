@@ -214,8 +214,20 @@ on_network_line(void *arg, const struct svl_peer *p, const struct svc_line *line
 static void on_requests_line(void *arg, const struct svc_line *line)
 {
     const struct svl_leader *l = arg;
-    bool is_tcp = line->type == SVC_LINE_TCP_COUNTS;
-    svl_requests_tell(is_tcp ? l->tcp_listeners : l->listeners, &l->catalog, line);
+    if (line->type == SVC_LINE_TCP_COUNTS) {
+        svl_requests_tell(l->tcp_listeners, &l->catalog, line);
+        return;
+    }
+    /* For a visitor, only the last attempt of a request counts. */
+    struct svc_line seen = *line;
+    seen.requests -= line->repeated;
+    seen.bad -= line->repeated;
+    seen.not_503 -= line->repeated;
+    seen.slow = line->slow < seen.requests ? line->slow : seen.requests;
+    if (seen.requests > 0) {
+        svl_requests_tell(l->listeners, &l->catalog, &seen);
+    }
+    svl_requests_tell(l->attempt_listeners, &l->catalog, line);
 }
 
 static void on_role_line(void *arg, const struct svl_peer *p, const struct svc_line *line)

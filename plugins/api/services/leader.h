@@ -27,7 +27,7 @@ struct svl_leader {
     struct prl_askers askers;
     struct svl_roles roles;         /* the owner sets its callback */
     struct svl_listener *listeners; /* the owner keeps the list */
-    struct svl_listener *tcp_listeners;
+    struct svl_listener *tcp_listeners, *attempt_listeners;
     struct svl_primaries primaries;
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */

@@ -7,6 +7,7 @@
 #include <muster/problems.h>
 #include <muster/visitors.h>
 
+#include "interfaces/attempt_counts.h"
 #include "interfaces/connection_counts.h"
 #include "interfaces/engine_network.h"
 #include "interfaces/gateway_keys.h"
@@ -494,6 +495,12 @@ static void on_listen_to_tcp(void *instance, mu_request_count_cb cb, void *arg)
     svl_requests_listen(&((struct services *)instance)->leader.tcp_listeners, cb, arg);
 }
 
+static void on_listen_to_attempts(void *instance, mu_request_count_cb cb, void *arg)
+{
+    svl_requests_listen(&((struct services *)instance)->leader.attempt_listeners, cb,
+                        arg);
+}
+
 static uint32_t role_result(void *instance, const struct mu_app *app, const char *task_id)
 {
     return svl_roles_result(&((const struct services *)instance)->leader.roles, app,
@@ -713,6 +720,7 @@ static void services_destroy(void *instance)
     prl_askers_release(&((struct services *)instance)->leader.askers);
     svl_requests_release(&((struct services *)instance)->leader.listeners);
     svl_requests_release(&((struct services *)instance)->leader.tcp_listeners);
+    svl_requests_release(&((struct services *)instance)->leader.attempt_listeners);
     free(instance);
 }
 
@@ -738,6 +746,8 @@ static const struct plug_role_calls role_calls = {sizeof(role_calls), role_resul
                                                   watch_roles};
 static const struct mu_request_count_calls tcp_calls = {
     sizeof(tcp_calls), on_listen_to_tcp, svl_requests_not_503};
+static const struct mu_request_count_calls attempt_calls = {
+    sizeof(attempt_calls), on_listen_to_attempts, svl_requests_not_503};
 static const struct mu_interface services_interfaces[] = {
     {PLUG_ROLES_INTERFACE, &role_calls},
     {PLUG_ISOLATION_INTERFACE, &isolation_calls},
@@ -746,6 +756,7 @@ static const struct mu_interface services_interfaces[] = {
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},
     {PLUG_CONNECTION_COUNTS_INTERFACE, &tcp_calls},
+    {PLUG_ATTEMPT_COUNTS_INTERFACE, &attempt_calls},
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {PLUG_ENGINE_HOSTS_INTERFACE, &engine_host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},

@@ -11,6 +11,7 @@
 #include "apps/task_key.h"
 #include "base/map.h"
 #include "guard.h"
+#include "interfaces/attempt_counts.h"
 #include "interfaces/judge.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
@@ -593,7 +594,7 @@ static int judge_start(void *instance, struct mu_error *err)
     if (j->has_scheduler) {
         j->watch = j->core->watch(j->core, on_judge_event, j);
         j->counts =
-            j->host->find_interface(j->host, MU_REQUEST_COUNTS_INTERFACE, &j->counter);
+            j->host->find_interface(j->host, PLUG_ATTEMPT_COUNTS_INTERFACE, &j->counter);
     }
     if (j->counts != NULL) {
         j->counts->listen(j->counter, on_request_count, j);

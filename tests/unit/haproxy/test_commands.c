@@ -274,6 +274,9 @@ static void a_failure_counts_once_however_often_eresp_rises(void **state)
         {20, 0, 20, .answers = 10, .said = "10/20 "},
         {25, 5, 13, .answers = 10, .said = "10/20 "},
         {4, 0, 4, .retries = 4, .said = "4/4 "},
+        {20, 0, 10, .retries = 10, .answers = 10,
+         .said = "0/10 "}, /* one answer for each connection */
+        {12, 0, 10, .retries = 10, .answers = 2, .said = "8/10 "},
         {13, 10, 6, .answers = 10, .said = "3/13 "}, /* the answers are long */
         {20, 0, 0, .answers = 10, .said = "0/10 "},  /* clients have given up */
         {20, 0, 6, .stalled = 3, .said = ""},

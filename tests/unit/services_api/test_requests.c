@@ -47,6 +47,9 @@ static void only_sound_counts_of_apps_reach_a_listener(void **state)
         {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':1,'not_503':2"), ""},
         {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':2,'not_503':1"),
          "/web " WEB(1) " a1 3 2 0 1"},
+        {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':2,'not_503':1,'repeated':2"), ""},
+        {COUNT("'id':'F/" WEB(1) "','requests':3,'bad':2,'not_503':2,'repeated':2"),
+         "/web " WEB(1) " a1 1 0 0"},
         {COUNT("'id':'F/" IN_POD "','agent':'a1','requests':1"),
          "/web " IN_POD " a1 1 0 0"},
         {COUNT("'service':'/web','requests':4,'bad':4"), "/web - - 4 4 0"}};
@@ -63,6 +66,15 @@ static void only_sound_counts_of_apps_reach_a_listener(void **state)
             mu_buf_clear(&w.said);
         }
     }
+    /* An instance that answers nothing is hidden from visitors, but not from the judge.
+     */
+    svl_requests_listen(&w.leader.listeners, on_count, &w.said);
+    svl_requests_listen(&w.leader.attempt_listeners, on_count, &w.said);
+    world_say(1,
+              COUNT("'id':'F/" WEB(1) "','requests':2,'bad':2,'not_503':2,'repeated':2"));
+    assert_string_equal(mu_buf_str(&w.said), "/web " WEB(1) " a1 2 2 0 2");
+    svl_requests_release(&w.leader.listeners);
+    svl_requests_release(&w.leader.attempt_listeners);
 }
 
 static void hosts_learn_of_a_release_and_of_its_end(void **state)

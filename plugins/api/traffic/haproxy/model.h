@@ -57,6 +57,7 @@ struct hap_server_tally {
     uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */
     uint32_t arrivals;          /* looks during the wait that have found more requests */
     uint32_t habit;             /* rises with prompt answers, and falls with slow ones */
+    uint64_t excuses;           /* answers, less the repeats that they have excused */
     struct hap_sample unread;   /* for ejections.c */
     bool is_mixed; /* another instance has had the address since the last look */
 };

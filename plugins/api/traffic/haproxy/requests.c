@@ -26,6 +26,7 @@ enum {
     HANG_MS = 10000,
     HANG_REQUESTS = 5,
     HANG_ARRIVALS = 3,
+    EXCUSES_MAX = 100,
     HABIT_MIN = 5,
     HABIT_MAX = 20,
     HABIT_LOSS = 9, /* for a slow answer, so nine of ten must be prompt */
@@ -217,6 +218,18 @@ count_broken(struct hap_server *s, char *const *f, uint64_t known, uint64_t retr
     return ended < least ? least : smaller(ended, most);
 }
 
+/* Returns how many repeats say nothing against the server. Many servers close a
+ * connection just when the next request arrives, which can happen once for each answer.
+ */
+static uint64_t
+excuse_repeats(struct hap_server_tally *t, uint64_t answers, uint64_t repeats)
+{
+    t->excuses += answers;
+    uint64_t excused = draw(&t->excuses, repeats);
+    t->excuses = smaller(t->excuses, EXCUSES_MAX);
+    return excused;
+}
+
 /* A request counts when its outcome is known. The number of sessions would also have
  * those that still wait, and those that the client has given up. */
 static void count_server(const struct hap_model *m, struct hap_server *s, char *const *f)
@@ -238,7 +251,8 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     uint64_t refused = growth_of(hap_number(f[COLUMN_ECON]), &t->refused);
     s->pool->tally.refused += refused;
 
-    uint64_t failed = refused + (retried > moved ? retried : moved);
+    uint64_t repeats = retried > moved ? retried : moved;
+    uint64_t failed = refused + repeats;
     failed += count_broken(s, f, answers + failed, retried);
     uint64_t slow = draw(&t->slow, answers);
     s->pool->tally.prompt += answers - slow;
@@ -251,22 +265,27 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
 
     /* The end of a request that has hung does not count again. */
     failed -= draw(&t->hung, failed);
+    repeats = smaller(repeats, failed);
     answers -= draw(&slow, draw(&t->hung, slow));
     failed += count_hung(m, s, hap_number(f[COLUMN_OPEN]), has_answered);
+    errors = smaller(errors, answers);
+    uint64_t excused = excuse_repeats(t, answers - errors, repeats);
     const struct svc_line line = {.type = SVC_LINE_REQUESTS,
                                   .id = s->instance_id,
                                   .agent_id = s->agent_id,
-                                  .requests = answers + failed,
-                                  .bad = smaller(errors, answers) + failed,
+                                  .requests = answers + failed - excused,
+                                  .bad = errors + failed - excused,
                                   .slow = slow,
-                                  .not_503 = smaller(others, answers) + failed};
+                                  .not_503 = smaller(others, answers) + failed - excused,
+                                  .repeated = repeats - excused};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
         /* HAProxy itself takes out a server that refuses connections, as one does while
          * it starts, and brings it back within a second. */
         uint64_t refusals = refused + retried + moved - 2 * smaller(retried, moved);
-        const struct hap_sample sample = {.good = line.requests - line.bad,
-                                          .bad = line.bad - smaller(refusals, failed),
+        const struct hap_sample sample = {.good = answers - errors,
+                                          .bad =
+                                              errors + failed - smaller(refusals, failed),
                                           .slow = slow};
         hap_sample_add(&t->unread, &sample);
     }
