@@ -323,6 +323,7 @@ int fake_list_agents(
                                           .hostname = w->agents[i].host,
                                           .connected = w->agents[i].is_up,
                                           .deactivated = w->agents[i].is_drained,
+                                          .reregistered_ms = w->agents[i].has_returned,
                                           .total = total,
                                           .total_detailed = total,
                                           .used_detailed = &used});

@@ -1000,6 +1000,76 @@ static void advice_is_given_only_if_its_command_helps(void **state)
     }
 }
 
+/* ---- returned hosts ---- */
+
+static void assert_three_run(struct world *w)
+{
+    assert_in_range(fake_count(w, "/web", true, NULL), 3, 4);
+}
+
+static void replicas_are_spread_once_when_a_host_returns(void **state)
+{
+    enum {
+        REBOOT,
+        UNDRAIN,
+        FAILS,
+        RELEASE,
+        NEWCOMER,
+        FAILOVER,
+        UPGRADE,
+        VOLUME,
+        HOST_PATH,
+        NEVER_TWICE,
+        STOPS_FIRST,
+        KINDS
+    };
+    (void)state;
+    for (int kind = 0; kind < KINDS; kind++) {
+        struct mu_app *a =
+            kind == VOLUME ? with_volume(web_of("v1", 3)) : web_of("v1", 3);
+        if (kind == HOST_PATH) {
+            (void)mu_volumes_add(&a->volumes, "/data", "/srv", false);
+        } else if (kind == NEVER_TWICE || kind == STOPS_FIRST) {
+            a->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 500000};
+            a->never_twice = a->unreachable.disabled = kind == NEVER_TWICE;
+        }
+        struct world w;
+        open_with(&w, kind == UNDRAIN ? 2 : 1);
+        if (kind == UNDRAIN) {
+            fake_drain(&w, 1);
+        }
+        put_and_wait(&w, a);
+        w.watch = assert_three_run;
+        w.agents[1].has_returned = kind != NEWCOMER && kind != UPGRADE;
+        w.agents[1].fails_at = kind == FAILS ? "v1" : NULL;
+        if (kind == FAILOVER) {
+            world_crash(&w);
+        }
+        if (kind == UNDRAIN) {
+            fake_reactivate(&w, 1);
+        } else {
+            join(&w, 1);
+        }
+        if (kind == UPGRADE) {
+            w.agents[1].silence = MU_HOST_IS_SILENT;
+            tell_host(&w, 1);
+            w.agents[1].silence = 0;
+            tell_host(&w, 1);
+        } else if (kind == RELEASE) {
+            w.offer_nothing = true;
+            put_and_wait(&w, web_of("v2", 3));
+            world_advance(&w, 2 * MINUTE_MS);
+            assert_string_equal(moves_of(&w), "");
+            world_close(&w);
+            continue;
+        }
+        world_advance(&w, 30 * MINUTE_MS);
+        assert_string_equal(spread(&w, "v1"), kind <= UNDRAIN ? "210" : "300");
+        assert_int_equal(w.launched, kind <= FAILS ? 4 : 3);
+        world_close(&w);
+    }
+}
+
 /* ---- neverTwice ---- */
 
 static struct mu_app *never_twice_of(const char *cmd)
@@ -1073,6 +1143,7 @@ int main(void)
         cmocka_unit_test(a_host_where_starts_fail_loses_its_preference),
         cmocka_unit_test(scaling_down_spares_the_youngest_only_with_keep_spread),
         cmocka_unit_test(advice_is_given_only_if_its_command_helps),
+        cmocka_unit_test(replicas_are_spread_once_when_a_host_returns),
         cmocka_unit_test(never_twice_holds_for_a_lost_host_a_release_and_a_drain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

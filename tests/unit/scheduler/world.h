@@ -36,10 +36,11 @@ struct fake_agent {
     bool hangs; /* such a launch never ends */
     uint8_t failures;
     bool is_drained;
-    uint32_t silence; /* bits of enum mu_host_state. Such an agent gets no KILL */
-    bool has_others;  /* other frameworks have tasks there */
-    bool is_unlisted; /* its next report says that the master's registry lacked it */
-    bool is_gone;     /* an operator has marked it as gone */
+    bool has_returned; /* it has registered more than once */
+    uint32_t silence;  /* bits of enum mu_host_state. Such an agent gets no KILL */
+    bool has_others;   /* other frameworks have tasks there */
+    bool is_unlisted;  /* its next report says that the master's registry lacked it */
+    bool is_gone;      /* an operator has marked it as gone */
     struct mu_unavailability unavailable;
     struct mu_offer_id offer;
     /* The resources in the offer. After the scheduler has answered, these are the

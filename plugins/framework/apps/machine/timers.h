@@ -32,7 +32,7 @@ enum sched_timer_kind {
     TIMER_STORE_SLOW,
     TIMER_LOAD,
     TIMER_LEAVING,  /* the maintenance of an agent begins or ends */
-    TIMER_MOVES,    /* a move is overdue: moves/rebalance.h */
+    TIMER_MOVES,    /* a move or a spread is due: moves/rebalance.h */
     TIMER_HOMES,    /* the volumes of a home were not created in time */
     TIMER_PAUSE,    /* the hold of a home lapses: homes/pauses.h */
     TIMER_RETURNS,  /* launches have waited long enough: orphans/wait.h */

@@ -7,6 +7,7 @@
 #include "machine/apps/apps.h"
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
+#include "machine/moves/rebalance.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
 #include "views/runtimes.h"
@@ -58,6 +59,36 @@ static void tell_tasks(struct scheduler *s, const struct mu_agent_id *id, uint32
     }
 }
 
+static void take_return(void *arg, const void *row)
+{
+    *(bool *)arg = ((const struct mu_agent_row *)row)->reregistered_ms != 0;
+}
+
+/* A host that is no newcomer has been away for as long as this leader knows. */
+static struct known_host *add_host(struct scheduler *s, const char *id)
+{
+    bool has_returned = false;
+    if (s->cfg.query_master != NULL) {
+        (void)s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, id, take_return,
+                                  &has_returned);
+    }
+    struct known_host *h = MU_NEW(struct known_host);
+    h->closed_ms = has_returned ? 1 : 0;
+    mu_omap_put(&s->hosts.all, id, h);
+    return h;
+}
+
+static void note_presence(struct scheduler *s, struct known_host *h)
+{
+    bool is_open = (h->state & MU_HOST_TAKES_TASKS) != 0 && !h->all.unavailable.is_set;
+    if (is_open && h->closed_ms != 0) {
+        rebalance_on_return(s, h->closed_ms);
+        h->closed_ms = 0;
+    } else if (!is_open && h->closed_ms == 0) {
+        h->closed_ms = s->now.mono_ms;
+    }
+}
+
 void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     const struct mu_offer *o = m->offers;
@@ -79,8 +110,7 @@ void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
                               : h->all.runtimes != o->runtimes ||
                                     !mu_pairs_equal(&h->all.attributes, &o->attributes);
     if (h == NULL) {
-        h = MU_NEW(struct known_host);
-        mu_omap_put(&s->hosts.all, o->agent_id.s, h);
+        h = add_host(s, o->agent_id.s);
     }
     s->hosts.native_count -= is_native(h);
     mu_offer_release(&h->all);
@@ -88,6 +118,7 @@ void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
     s->hosts.native_count += is_native(h);
     h->state = m->latest_state;
     h->subscription = s->subscriptions;
+    note_presence(s, h);
     tell_apps(s, o->agent_id.s, h);
     if (is_other) {
         hosts_reconsider_native(s);

@@ -13,6 +13,7 @@ struct known_host {
     struct mu_offer all;   /* an offer of the whole agent, without an id */
     uint32_t state;        /* enum mu_host_state */
     uint64_t subscription; /* scheduler.subscriptions at the last report */
+    uint64_t closed_ms;    /* monotonic: since when it gets no tasks; 0: it gets them */
 };
 
 struct hosts {

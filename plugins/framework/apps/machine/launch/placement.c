@@ -383,6 +383,8 @@ static void place_instance(struct round *r,
     }
     if (is_target(e, o)) {
         e->move->successor = item.id;
+    } else {
+        a->moving.launched_ms = s->now.mono_ms;
     }
     queue_taken(s, a);
     ahead_on_placed(s, t);

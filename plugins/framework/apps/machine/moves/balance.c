@@ -61,6 +61,14 @@ bool balance_may_move(const struct mu_app *def)
            l.min_healthy < l.max_capacity;
 }
 
+bool balance_may_spread(const struct mu_app *def)
+{
+    struct rolling_limits l;
+    rolling_limits(def->instances, &def->upgrade, false, 0, &l);
+    return def->instances > 1 && l.max_capacity > def->instances && !def->never_twice &&
+           !plug_asks_for_one(def) && balance_may_move(def);
+}
+
 /* ---- loads ---- */
 
 static double size_of(const struct mu_app *def, int kind)
@@ -429,7 +437,7 @@ void balance_plan(struct balance *b)
     b->is_partial = false;
     qsort(p.order, p.open_count, sizeof(*p.order), by_load);
     /* A move may make room for an instance of a host that was stuck. */
-    while (part_apps(&p) || run_pass(&p)) {
+    while (part_apps(&p) || (!b->only_spreads && run_pass(&p))) {
     }
     for (size_t i = 0; i < b->host_count; i++) {
         MU_VEC_RELEASE(&p.bins[i].instances);

@@ -45,6 +45,7 @@ struct balance {
     size_t host_count;
     struct balance_instance *instances;
     size_t instance_count;
+    bool only_spreads; /* give apps a second host, and leave the loads alone */
     /* Results: the indexes of the instances that move, in the order of the moves. */
     size_t moves[BALANCE_MOVES_MAX], move_count;
     bool is_partial; /* the planner has stopped at a limit */
@@ -52,6 +53,8 @@ struct balance {
 
 /* May the instances of def change their hosts, as far as the definition says? */
 bool balance_may_move(const struct mu_app *def);
+/* May they also move without a command? A replacement must then start first. */
+bool balance_may_spread(const struct mu_app *def);
 void balance_plan(struct balance *b);
 
 #endif

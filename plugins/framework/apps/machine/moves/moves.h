@@ -4,6 +4,7 @@
 #define MU_APPS_MACHINE_MOVES_MOVES_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct goal;
 struct sched_app;
@@ -17,6 +18,8 @@ struct moving {
     /* After a kill, fewer instances were up than the app demands. This must never happen,
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
+    bool awaits_spread;   /* see rebalance.h */
+    uint64_t launched_ms; /* monotonic: the last launch by this leader; 0: none */
 };
 
 /* Kill the app's leaving instances that have been replaced, and set how many instances

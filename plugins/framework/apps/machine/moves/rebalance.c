@@ -18,6 +18,9 @@
 #define MOVES_AT_ONCE 8u
 #define ROOM_WAIT_MS 60000u   /* until the successor is launched */
 #define START_WAIT_MS 600000u /* until it is up; this includes the pull of its image */
+/* A host that has just returned may leave again, and others may follow it. */
+#define RETURN_WAIT_MS 60000u
+#define STEADY_WAIT_MS 10000u /* between two looks at an app that is not steady */
 
 bool rebalance_is_steady(const struct sched_app *a)
 {
@@ -66,7 +69,13 @@ static void gather_app(struct gathered *g, const struct sched_app *a)
             return;
         }
         struct balance_instance one = {a->def, t->id, (size_t)(h - g->b->hosts), 0};
-        MU_VEC_PUSH(&g->instances, one);
+        /* Spreading moves the first instance, which should not be the holder of a role.
+         */
+        if (g->b->only_spreads && handover_role(g->s, t) != MU_ROLE_CHECK_PASSES) {
+            MU_VEC_INSERT(&g->instances, first, one);
+        } else {
+            MU_VEC_PUSH(&g->instances, one);
+        }
     }
 }
 
@@ -92,11 +101,26 @@ row_of_move(struct scheduler *s, const struct balance *b, size_t index)
     };
 }
 
+static void drop_plan(struct rebalance *r)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const struct mu_move_row *row = &r->moves[i].row;
+        const char *const texts[] = {row->app_id, row->task_id, row->from_host,
+                                     row->to_host, row->why};
+        for (size_t k = 0; k < MU_COUNT_OF(texts); k++) {
+            free((void *)(uintptr_t)texts[k]);
+        }
+    }
+    free(r->moves);
+    r->moves = NULL;
+    r->count = r->open = 0;
+}
+
 static void
 keep_plan(struct scheduler *s, const struct balance *b, const struct mu_move_row *rows)
 {
     struct rebalance *r = &s->rebalance;
-    rebalance_clear(s);
+    drop_plan(r);
     r->moves = mu_xcalloc(b->move_count, sizeof(*r->moves));
     r->count = r->open = b->move_count;
     for (size_t i = 0; i < r->count; i++) {
@@ -130,27 +154,34 @@ static int check_start(const struct scheduler *s, struct mu_error *err)
                          s->rebalance.count - s->rebalance.open, s->rebalance.count);
 }
 
-int rebalance_begin(struct scheduler *s,
-                    bool is_dry_run,
-                    const struct mu_move_row **out,
-                    size_t *out_count,
-                    struct mu_error *err)
+/* As rebalance_begin(). With only_spreads, for the steady apps that await their spread.
+ */
+static int make_plan(struct scheduler *s,
+                     bool only_spreads,
+                     bool is_dry_run,
+                     const struct mu_move_row **out,
+                     size_t *out_count)
 {
-    int rc = check_start(s, err);
-    if (rc < 0) {
-        return rc;
-    }
     mu_auto_free struct balance *b = MU_NEW(struct balance);
     struct gathered g = {.s = s, .b = b};
     b->role = s->cfg.role;
     b->network = s->cfg.network;
     b->query_master = s->cfg.query_master;
     b->query_arg = s->cfg.explain_arg;
+    b->only_spreads = only_spreads;
     b->hosts = mu_xcalloc(s->hosts.all.count + 1, sizeof(*b->hosts));
-    rc = s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, NULL, gather_host, &g);
+    int rc = s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, NULL, gather_host, &g);
+    size_t spread_count = 0;
     mu_omap_foreach (e, &s->with_tasks) {
-        const struct sched_app *a = e->value;
-        if (rebalance_is_steady(a) && balance_may_move(a->def)) {
+        struct sched_app *a = e->value;
+        if (!rebalance_is_steady(a)) {
+            continue;
+        }
+        if (!only_spreads && balance_may_move(a->def)) {
+            gather_app(&g, a);
+        } else if (only_spreads && a->moving.awaits_spread &&
+                   spread_count++ < BALANCE_MOVES_MAX) {
+            a->moving.awaits_spread = false;
             gather_app(&g, a);
         }
     }
@@ -173,8 +204,59 @@ int rebalance_begin(struct scheduler *s,
     free(b->hosts);
     MU_VEC_RELEASE(&g.instances);
     mu_map_release(&g.by_id);
+    return rc < 0 ? rc : b->is_partial;
+}
+
+int rebalance_begin(struct scheduler *s,
+                    bool is_dry_run,
+                    const struct mu_move_row **out,
+                    size_t *out_count,
+                    struct mu_error *err)
+{
+    int rc = check_start(s, err);
+    if (rc < 0) {
+        return rc;
+    }
+    rc = make_plan(s, false, is_dry_run, out, out_count);
     return rc < 0 ? mu_fail(err, rc, "The master does not list its agents. Try again.")
-                  : b->is_partial;
+                  : rc;
+}
+
+/* ---- returned hosts ---- */
+
+void rebalance_on_return(struct scheduler *s, uint64_t absent_ms)
+{
+    struct rebalance *r = &s->rebalance;
+    if (s->cfg.query_master == NULL) {
+        return;
+    }
+    if (r->absent_ms == 0) {
+        r->absent_ms = absent_ms;
+        r->spread_ms = later_ms(s->now.mono_ms, RETURN_WAIT_MS);
+    }
+    r->absent_ms = sooner_ms(r->absent_ms, absent_ms);
+}
+
+static void spread_apps(struct scheduler *s)
+{
+    struct rebalance *r = &s->rebalance;
+    bool is_awaited = false, is_ready = false;
+    mu_omap_foreach (e, &s->with_tasks) {
+        struct sched_app *a = e->value;
+        struct moving *m = &a->moving;
+        bool has_missed_host = r->absent_ms != 0 && m->launched_ms >= r->absent_ms;
+        m->awaits_spread = (m->awaits_spread || has_missed_host) && a->def != NULL &&
+                           balance_may_spread(a->def);
+        is_awaited |= m->awaits_spread;
+        is_ready |= m->awaits_spread && rebalance_is_steady(a);
+    }
+    r->absent_ms = 0;
+    r->spread_ms = is_awaited ? later_ms(s->now.mono_ms, STEADY_WAIT_MS) : 0;
+    if (is_ready && check_start(s, NULL) == 0) {
+        const struct mu_move_row *rows;
+        size_t count;
+        (void)make_plan(s, true, false, &rows, &count); /* else the status gives advice */
+    }
 }
 
 /* ---- the moves ---- */
@@ -329,7 +411,10 @@ static bool must_move_later(const struct scheduler *s, const struct planned_move
 void rebalance_settle(struct scheduler *s)
 {
     struct rebalance *r = &s->rebalance;
-    uint64_t next_ms = MU_NEVER_MS;
+    if (r->spread_ms != 0 && r->spread_ms <= s->now.mono_ms) {
+        spread_apps(s);
+    }
+    uint64_t next_ms = r->spread_ms != 0 ? r->spread_ms : MU_NEVER_MS;
     size_t running = 0;
     for (size_t i = 0; i < r->count && r->open > 0; i++) {
         if (r->moves[i].row.state == MU_MOVE_RUNNING) {
@@ -356,16 +441,7 @@ void rebalance_settle(struct scheduler *s)
 void rebalance_clear(struct scheduler *s)
 {
     struct rebalance *r = &s->rebalance;
-    for (size_t i = 0; i < r->count; i++) {
-        const struct mu_move_row *row = &r->moves[i].row;
-        const char *const texts[] = {row->app_id, row->task_id, row->from_host,
-                                     row->to_host, row->why};
-        for (size_t k = 0; k < MU_COUNT_OF(texts); k++) {
-            free((void *)(uintptr_t)texts[k]);
-        }
-    }
-    free(r->moves);
-    r->moves = NULL;
-    r->count = r->open = 0;
+    drop_plan(r);
+    r->spread_ms = r->absent_ms = 0;
     timer_set(s, &r->timer, MU_NEVER_MS);
 }

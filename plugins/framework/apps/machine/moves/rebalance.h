@@ -4,6 +4,11 @@
  * app's next launch to the planned host. An app has one move at a time. A move that is
  * given up takes the mark back.
  *
+ * A plan also begins without a command, a while after a host has returned. It only gives
+ * a second host to the apps that this leader has launched since that host left. So a
+ * failover or an upgrade, which launches nothing, moves nothing. Each such app gets one
+ * try, as soon as it is steady.
+ *
  * The registry stores nothing of this. After a failover the remaining moves are dropped,
  * and a successor that has started makes its app one too large, which is corrected as
  * always. */
@@ -30,6 +35,9 @@ struct rebalance {
     size_t count;
     size_t open; /* moves that are planned or running */
     struct sched_timer timer;
+    /* Monotonic; 0: none. When to look at the apps that await their spread, and the
+     * earliest time at which one of the returned hosts had left. */
+    uint64_t spread_ms, absent_ms;
 };
 
 /* Plan moves, and begin them unless this is a dry run. The rows in *out are valid until
@@ -39,6 +47,8 @@ int rebalance_begin(struct scheduler *s,
                     const struct mu_move_row **out,
                     size_t *out_count,
                     struct mu_error *err);
+/* A host takes tasks again, which has taken none since absent_ms. */
+void rebalance_on_return(struct scheduler *s, uint64_t absent_ms);
 /* End the moves that are over, and begin the next ones. This marks apps as dirty. */
 void rebalance_settle(struct scheduler *s);
 /* No launch entry may refer to a move. */
