@@ -60,7 +60,9 @@ static struct {
     int64_t half_seconds;
     struct mu_map started; /* task id -> its first half second, as int64_t */
     size_t set_checks;
-    bool are_checks_wrong; /* all health checks fail, although the programs work */
+    bool are_checks_wrong;  /* all health checks fail, although the programs work */
+    bool have_servers_died; /* their containers live on */
+    bool is_virtual;        /* the listings are empty */
     int failed_visits;
 } scene;
 
@@ -120,7 +122,8 @@ static int age_of(const struct fake_task *t)
 static bool listens(const struct fake_task *t, uint16_t port)
 {
     const struct program *p = program_of(t);
-    for (size_t i = 0; t->state == MU_TASK_RUNNING && i < MU_COUNT_OF(p->ports); i++) {
+    bool runs = t->state == MU_TASK_RUNNING && !scene.have_servers_died;
+    for (size_t i = 0; runs && i < MU_COUNT_OF(p->ports); i++) {
         if (port != 0 && p->ports[i].number == port && age_of(t) >= p->ports[i].at) {
             return true;
         }
@@ -149,7 +152,7 @@ static bool list_ports(const struct fake_task *t, struct mu_check_result *r)
     const struct program *p = program_of(t);
     MU_AUTO_BUF(body, 100);
     for (size_t i = 0; i < MU_COUNT_OF(p->ports); i++) {
-        if (listens(t, p->ports[i].number)) {
+        if (listens(t, p->ports[i].number) && !scene.is_virtual) {
             (void)mu_buf_printf(&body, "%u ", p->ports[i].number);
         }
     }
@@ -769,6 +772,41 @@ static void a_crashing_client_does_not_let_a_fix_interrupt_a_migration(void **st
     close_scene();
 }
 
+static void take_closed_port(void *arg, const void *row)
+{
+    *(uint16_t *)arg = ((const struct mu_app_task_row *)row)->closed_port;
+}
+
+static uint16_t shown_closed_port(void)
+{
+    uint16_t port = 0;
+    (void)scheduler_query(w->s, &w->now, MU_Q_APP_TASKS, "/a", take_closed_port, &port);
+    return port;
+}
+
+static void a_port_that_refuses_the_gateway_is_shown_by_each_leader(void **state)
+{
+    (void)state;
+    for (int is_virtual = 0; is_virtual < 2; is_virtual++) {
+        open_scene(0);
+        scene.is_virtual = is_virtual;
+        up(server("server"), NULL);
+        pass(40);
+        scene.have_servers_died = !is_virtual;
+        for (int leader = 0; leader < 2; leader++) {
+            pass(15);
+            assert_int_equal(shown_closed_port(), is_virtual ? 0 : MAIN);
+            world_crash(w);
+        }
+        pass(15);
+        scene.have_servers_died = false;
+        pass(15);
+        assert_int_equal(shown_closed_port(), 0);
+        assert_int_equal(w->launched, 1);
+        close_scene();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -785,6 +823,7 @@ int main(void)
         cmocka_unit_test(a_crashing_client_does_not_let_a_fix_interrupt_a_migration),
         cmocka_unit_test(a_service_with_undeclared_ports_must_listen_again),
         cmocka_unit_test(an_open_port_gets_traffic_at_once_if_nobody_else_serves),
+        cmocka_unit_test(a_port_that_refuses_the_gateway_is_shown_by_each_leader),
         cmocka_unit_test(the_user_can_accept_a_closed_port),
         cmocka_unit_test(no_flag_accepts_the_closed_port_of_a_domain),
         cmocka_unit_test(a_return_to_a_version_with_fewer_ports_needs_no_flag),

@@ -1,6 +1,7 @@
 /* See listeners.h. */
 #include "machine/health/listeners.h"
 
+#include "apps/app_ports.h"
 #include "apps/compose_service.h"
 #include "containers/partners.h"
 #include "domain/app/app.h"
@@ -289,6 +290,21 @@ static bool has_unproved_version(const struct sched_app *a)
     return c != NULL && (c->back == NULL || !app_same_task(c->back, c->to));
 }
 
+/* A server may die while its container lives on. Returns 0 if no port refuses the
+ * gateways. */
+static uint16_t find_refusing_port(const struct sched_task *t)
+{
+    const struct mu_app *def = exposing_version(t);
+    const struct port_watch *w = &task_rare(t)->listeners.watch;
+    for (size_t i = 0; i < def->exposed_count; i++) {
+        uint16_t port = plug_gateway_target(def, &def->exposed[i]);
+        if (port_watch_says_lost(w, port)) {
+            return port;
+        }
+    }
+    return 0;
+}
+
 /* A ready instance keeps its traffic if the port of a domain is closed. But users must
  * learn of that, and a repeated release must not pass with such an instance. */
 static void
@@ -298,6 +314,7 @@ judge_ready(struct scheduler *s, struct sched_task *t, const struct port_set *op
     struct task_listeners *l = &task_edit_rare(t)->listeners;
     uint16_t port = readiness_closed_domain(exposing_version(t), open);
     l->closed_port = port_watch_says_closed(&l->watch, port) ? port : 0;
+    l->refusing_port = find_refusing_port(t);
     l->is_acceptable = l->is_in_grace = false;
     bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(a);
     if (blocks != l->blocks_release) {

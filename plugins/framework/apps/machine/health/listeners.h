@@ -29,9 +29,11 @@ struct task_listeners {
     struct port_watch watch;
     enum listeners_state state;
     uint16_t closed_port; /* the port to name to users; 0: none */
-    bool is_acceptable;   /* --allow-fewer-ports would end the wait for closed_port */
-    bool is_in_grace;     /* that wait ends by itself */
-    bool had_ports;       /* its predecessors have listened */
+    uint16_t
+        refusing_port;  /* the same for a ready instance, but no release depends on it */
+    bool is_acceptable; /* --allow-fewer-ports would end the wait for closed_port */
+    bool is_in_grace;   /* that wait ends by itself */
+    bool had_ports;     /* its predecessors have listened */
     /* It gets traffic before it is ready, because no other instance served. Final. */
     bool serves_early;
     bool blocks_release; /* despite LISTENERS_READY, because of closed_port */

@@ -14,7 +14,8 @@
 enum {
     PORT_CHECK_INTERVAL_MS = 5000,
     LISTING_INTERVAL_MS = 10000,
-    PORT_CHECK_TIMEOUT_MS = 1000
+    PORT_CHECK_TIMEOUT_MS = 1000,
+    LISTING_LAG_MS = 3 * LISTING_INTERVAL_MS
 };
 
 /* NULL: the port is not probed. */
@@ -28,14 +29,29 @@ static const struct probed_port *find_probed(const struct port_watch *w, uint16_
     return NULL;
 }
 
+static const struct probed_port *find_second(const struct port_watch *w, uint16_t port)
+{
+    for (size_t i = 0; i < w->probed.count; i++) {
+        if (w->probed.v[i].port == port && w->probed.v[i].is_second) {
+            return &w->probed.v[i];
+        }
+    }
+    return NULL;
+}
+
 /* ---- the checks ---- */
+
+static void add_probed(struct port_watch *w, struct probed_port p)
+{
+    MU_VEC_PUSH(&w->probed, p);
+    w->ask_ms = 0;
+    w->is_reported = false;
+}
 
 static void probe_port(struct port_watch *w, uint16_t port)
 {
     if (port != 0 && find_probed(w, port) == NULL) {
-        MU_VEC_PUSH(&w->probed, (struct probed_port){.port = port});
-        w->ask_ms = 0;
-        w->is_reported = false;
+        add_probed(w, (struct probed_port){.port = port});
     }
 }
 
@@ -88,7 +104,10 @@ static void send_port_checks(struct scheduler *s, const struct sched_task *t)
     /* Like a gateway, a check connects from outside the container. So a listener on
      * 127.0.0.1 does not count. */
     for (size_t i = 0; i < w->probed.count; i++) {
-        add_general_check(&m.checks, PLUG_PORT_CHECK_NAME)->port = w->probed.v[i].port;
+        struct mu_check *c = add_general_check(&m.checks, PLUG_PORT_CHECK_NAME);
+        c->port = w->probed.v[i].port;
+        /* The agent would take an equal check for the one that has ended. */
+        c->timeout_ms += w->probed.v[i].is_second;
     }
     emit_send(s, &m);
 }
@@ -153,6 +172,24 @@ static void take_listing(struct port_watch *w,
     }
 }
 
+static void take_probed(struct port_watch *w,
+                        size_t index,
+                        const struct mu_check_result *r,
+                        int64_t wall_ms)
+{
+    struct probed_port *p = &w->probed.v[index];
+    p->is_known = r->is_known;
+    p->is_open = r->first_success_ms != 0;
+    p->was_listed |= port_set_has(&w->listed, p->port);
+    /* Either the port was closed before this leader came, or it is in a virtual machine.
+     * Only another connection can tell. */
+    if (w->listing == LISTING_WORKS && p->is_open && !p->was_listed &&
+        wall_ms - r->first_success_ms >= LISTING_LAG_MS &&
+        find_second(w, p->port) == NULL) {
+        add_probed(w, (struct probed_port){.port = p->port, .is_second = true});
+    }
+}
+
 struct mu_check_results port_watch_take(struct scheduler *s,
                                         struct sched_task *t,
                                         const struct mu_check_results *all)
@@ -171,12 +208,10 @@ struct mu_check_results port_watch_take(struct scheduler *s,
     if (seen->ask_ms != 0 && all->count == own_count + 1 + seen->probed.count) {
         struct port_watch *w = &task_edit_rare(t)->listeners.watch;
         take_listing(w, t->def, &all->v[own_count]);
-        for (size_t i = 0; i < w->probed.count; i++) {
-            const struct mu_check_result *r = &all->v[own_count + 1 + i];
-            w->probed.v[i].is_known = r->is_known;
-            w->probed.v[i].is_open = r->first_success_ms != 0;
-        }
         w->is_reported = true;
+        for (size_t i = 0; own_count + 1 + i < all->count; i++) {
+            take_probed(w, i, &all->v[own_count + 1 + i], s->now.wall_ms);
+        }
         app_mark_dirty(s, t->app);
     }
     struct mu_check_results own = *all;
@@ -188,6 +223,13 @@ bool port_watch_says_closed(const struct port_watch *w, uint16_t port)
 {
     const struct probed_port *p = find_probed(w, port);
     return p != NULL && p->is_known && !p->is_open;
+}
+
+bool port_watch_says_lost(const struct port_watch *w, uint16_t port)
+{
+    const struct probed_port *p = find_probed(w, port), *second = find_second(w, port);
+    return p != NULL && !port_set_has(&w->listed, port) &&
+           (p->was_listed || (second != NULL && second->is_known && !second->is_open));
 }
 
 void port_watch_add_opened(const struct port_watch *w, struct port_set *out)

@@ -18,6 +18,8 @@ struct scheduler;
 struct probed_port {
     uint16_t port; /* of the container */
     bool is_known, is_open;
+    bool was_listed;
+    bool is_second; /* it repeats an earlier check of the port */
 };
 
 enum listing_state { LISTING_AWAITED, LISTING_WORKS, LISTING_FAILS };
@@ -46,6 +48,8 @@ struct mu_check_results port_watch_take(struct scheduler *s,
                                         const struct mu_check_results *all);
 /* Has the agent tried to connect to this port, and never succeeded? */
 bool port_watch_says_closed(const struct port_watch *w, uint16_t port);
+/* Is this probed port closed, although it was open? */
+bool port_watch_says_lost(const struct port_watch *w, uint16_t port);
 /* Add the ports that are open, or that have accepted a connection earlier. */
 void port_watch_add_opened(const struct port_watch *w, struct port_set *out);
 /* Add the ports that are open now, as far as the agent can tell. */
