@@ -1,6 +1,8 @@
 /* How sizes, time spans and missing resources are written for users. */
 #include "cm.h"
 
+#include <string.h>
+
 #include "verdict/room.h"
 #include "verdict/words.h"
 
