@@ -30,7 +30,7 @@ SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # l
 # and a view. older/words.h, rollback/protection.h, applying/manual.h and applying/old_passwords.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/engine_only.h",
                      "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
-                     "lib/apps/port_check.h", "lib/apps/app_confinement.h",
+                     "lib/apps/port_check.h", "lib/apps/app_confinement.h", "lib/apps/drained_host.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
                      "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/mounts/new_files.h", "lib/apps/mounts/writes.h", "lib/apps/applying/owners.h",
