@@ -142,7 +142,7 @@ class Proxy:
         shutil.rmtree(self.root)
 
     def start(self, *lines):
-        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "not_503": {}, "repeated": {}, "site": {}}
+        self.said = {"applied": {"": "0"}, "connections": {}, "problem": {}, "metric": {}, "requests": {}, "not_503": {}, "seen": {}, "site": {}}
         self.process = subprocess.Popen([*self.prefix, DRIVER, HAPROXY, self.dir, self.certificates, "external,ours", self.duties, self.ip],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
         threading.Thread(target=self.read, args=(self.process.stdout, self.said), daemon=True).start()
@@ -406,7 +406,7 @@ def each_request_is_counted_once_for_its_instance():
     half, whole = "Content-Length: 2\r\n\r\nx", "Content-Length: 1\r\n\r\nx"
     rows = {"missing": ((1, 0, 0), f"GET {say(404)}"), "error": ((1, 1, 0), f"GET {say(500)}"), "garbled": ((1, 1, 0), "GET /say/0/00ff0d0a0d0a"),
             "closed": ((1, 1, 0), "POST /crash"), "cut": ((1, 0, 0), f"GET {say(200, length=9)}"), "unknown-method": ((1, 0, 0), "ODD /"),
-            "reset": ((1, 1, 0), "POST /reset"), "closed-twice": ((2, 2, 0), "GET /crash"), "reset-twice": ((2, 2, 0), "GET /reset"),
+            "reset": ((1, 1, 0), "POST /reset"), "closed-twice": (None, "GET /crash"), "reset-twice": (None, "GET /reset"),
             "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
             "maintenance": ((1, 1, 0), f"GET {say(503)}"), "timed-maintenance": ((1, 1, 1), f"GET {say(503, 0.1)}"),
             "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
@@ -430,8 +430,10 @@ def each_request_is_counted_once_for_its_instance():
                 counted(name, *numbers)
         for name, count in ("error", "1"), ("closed", "1"), ("maintenance", "0"), ("timed-maintenance", "0"):
             wait(lambda: p.said["not_503"].get(instance(f"/{name}", a)["id"]) == count, f"a 503 is told from other failures: {name}")
-        wait(lambda: p.said["repeated"].get(instance("/closed-twice", a)["id"]) == "1", "only the first of two attempts was repeated")
+        for name in "closed-twice", "reset-twice":
+            wait(lambda: p.said["seen"].get(instance(f"/{name}", a)["id"]) == "1", f"a failed repeat counts once: {name}")
         wait(lambda: p.said["requests"].get(instance("/pair", dead)["id"]) in [(k, k, 0) for k in (1, 2, 3)], "a refusal counts against its instance")
+        check(instance("/pair", dead)["id"] not in p.said["seen"], "no visitor has seen that refusal")
         p.apply(instance("/calm", a, "leaving"))
         counted("calm", 1, 0, 0)
         p.apply(instance("/calm", a))

@@ -63,8 +63,8 @@ static void on_requests(void *arg, const struct svc_line *line)
     printf("requests\t%s\t%" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
            line->id != NULL ? line->id : line->service_id, line->requests, line->bad,
            line->slow);
-    if (line->repeated > 0) {
-        printf("repeated\t%s\t%" PRIu64 "\n", line->id, line->repeated);
+    if (line->id != NULL && line->bad > line->repeated) {
+        printf("seen\t%s\t%" PRIu64 "\n", line->id, line->bad - line->repeated);
     }
     if (line->id != NULL && line->bad > 0) {
         printf("not_503\t%s\t%" PRIu64 "\n", line->id, line->not_503);

@@ -268,15 +268,17 @@ static void a_failure_counts_once_however_often_eresp_rises(void **state)
 {
     static const struct {
         int sessions, open, eresp, retries, answers, stalled;
+        int errors; /* 5xx of the backend */
         const char *said;
     } rows[] = {
         {20, 0, 10, .answers = 10, .said = "10/20 "},
         {20, 0, 20, .answers = 10, .said = "10/20 "},
         {25, 5, 13, .answers = 10, .said = "10/20 "},
-        {4, 0, 4, .retries = 4, .said = "4/4 "},
-        {20, 0, 10, .retries = 10, .answers = 10,
-         .said = "0/10 "}, /* one answer for each connection */
-        {12, 0, 10, .retries = 10, .answers = 2, .said = "8/10 "},
+        /* The only server gets each repeat, which raises wretr twice. */
+        {4, 0, 4, .retries = 4, .errors = 2, .said = "2/2 "},
+        {20, 0, 10, .retries = 20, .answers = 10, .said = "0/10 "},
+        {20, 0, 10, .retries = 10, .answers = 10, .errors = 5, .said = "5/15 "},
+        {12, 0, 10, .retries = 20, .answers = 2, .said = "8/10 "},
         {13, 10, 6, .answers = 10, .said = "3/13 "}, /* the answers are long */
         {20, 0, 0, .answers = 10, .said = "0/10 "},  /* clients have given up */
         {20, 0, 6, .stalled = 3, .said = ""},
@@ -297,7 +299,10 @@ static void a_failure_counts_once_however_often_eresp_rises(void **state)
                         rows[i].open, rows[i].sessions, rows[i].eresp, rows[i].retries,
                         rows[i].answers);
         hap_requests_take(&b->m, notes);
-        hap_requests_take(&b->m, line);
+        mu_auto_free char *both =
+            plug_format("%sb1,BACKEND%s%d,,,,,,,,\n", line,
+                        ",,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,,", rows[i].errors);
+        hap_requests_take(&b->m, both);
         assert_string_equal(mu_buf_str(&b->said), rows[i].said);
     }
 }

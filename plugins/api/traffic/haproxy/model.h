@@ -46,6 +46,9 @@ struct hap_pool_tally {
     uint64_t prompt, uploads;       /* answers that were not slow; open uploads */
     uint64_t connections;           /* the sessions of a TCP pool that are reported */
     uint32_t habit;                 /* of the server that has answered last */
+    /* Errors and refused responses at the last look, and the errors that the servers'
+     * counters have explained since. */
+    uint64_t errors, denied, explained;
     bool was_open, is_due;
 };
 struct hap_server_tally {
@@ -57,8 +60,13 @@ struct hap_server_tally {
     uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */
     uint32_t arrivals;          /* looks during the wait that have found more requests */
     uint32_t habit;             /* rises with prompt answers, and falls with slow ones */
-    uint64_t excuses;           /* answers, less the repeats that they have excused */
-    struct hap_sample unread;   /* for ejections.c */
+    /* What the next report has: requests with an outcome, and repeated attempts. */
+    struct hap_outcomes {
+        uint64_t requests, bad, slow, not_503, repeats;
+    } unreported;
+    uint64_t excuses;         /* answers, less the repeats that they have excused */
+    uint64_t unsettled;       /* repeats that may yet end with an error of the proxy */
+    struct hap_sample unread; /* for ejections.c */
     bool is_mixed; /* another instance has had the address since the last look */
 };
 

@@ -11,6 +11,7 @@ enum request_column {
     COLUMN_SERVER = 1,
     COLUMN_OPEN = 4,
     COLUMN_SESSIONS = 7,
+    COLUMN_DRESP = 11,
     COLUMN_ECON = 13,
     COLUMN_ERESP = 14,
     COLUMN_WRETR = 15,
@@ -26,7 +27,7 @@ enum {
     HANG_MS = 10000,
     HANG_REQUESTS = 5,
     HANG_ARRIVALS = 3,
-    EXCUSES_MAX = 100,
+    REPEATS_KEPT = 100,
     HABIT_MIN = 5,
     HABIT_MAX = 20,
     HABIT_LOSS = 9, /* for a slow answer, so nine of ten must be prompt */
@@ -218,16 +219,30 @@ count_broken(struct hap_server *s, char *const *f, uint64_t known, uint64_t retr
     return ended < least ? least : smaller(ended, most);
 }
 
-/* Returns how many repeats say nothing against the server. Many servers close a
- * connection just when the next request arrives, which can happen once for each answer.
- */
-static uint64_t
-excuse_repeats(struct hap_server_tally *t, uint64_t answers, uint64_t repeats)
+/* `lost` of the server's repeats have ended with an error for the visitor. */
+static void report_server(const struct hap_model *m, struct hap_server *s, uint64_t lost)
 {
-    t->excuses += answers;
-    uint64_t excused = draw(&t->excuses, repeats);
-    t->excuses = smaller(t->excuses, EXCUSES_MAX);
-    return excused;
+    struct hap_server_tally *t = &s->tally;
+    struct hap_outcomes o = t->unreported;
+    t->unreported = (struct hap_outcomes){0};
+    (void)draw(&o.repeats, lost);
+    /* Many servers close a connection just when the next request arrives. That can happen
+     * once for each answer, and says nothing against them. */
+    t->excuses += o.requests - o.bad;
+    o.repeats -= draw(&t->excuses, o.repeats);
+    t->excuses = smaller(t->excuses, REPEATS_KEPT);
+    t->unsettled = smaller(t->unsettled, REPEATS_KEPT);
+    uint64_t more = lost + o.repeats;
+    if (s->instance_id != NULL) {
+        report_count(m, (struct svc_line){.type = SVC_LINE_REQUESTS,
+                                          .id = s->instance_id,
+                                          .agent_id = s->agent_id,
+                                          .requests = o.requests + more,
+                                          .bad = o.bad + more,
+                                          .slow = o.slow,
+                                          .not_503 = o.not_503 + more,
+                                          .repeated = o.repeats});
+    }
 }
 
 /* A request counts when its outcome is known. The number of sessions would also have
@@ -242,6 +257,7 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     answers = growth_of(answers, &t->answers);
     uint64_t errors =
         growth_of(hap_number(f[COLUMN_5XX]) + hap_number(f[COLUMN_OTHER]), &t->errors);
+    s->pool->tally.explained += errors;
     errors -= draw(&t->unsupported, errors);
     uint64_t others = errors - draw(&t->unavailable, errors);
 
@@ -253,7 +269,9 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
 
     uint64_t repeats = retried > moved ? retried : moved;
     uint64_t failed = refused + repeats;
-    failed += count_broken(s, f, answers + failed, retried);
+    uint64_t broken = count_broken(s, f, answers + failed, retried);
+    s->pool->tally.explained += broken;
+    failed += broken;
     uint64_t slow = draw(&t->slow, answers);
     s->pool->tally.prompt += answers - slow;
     note_habit(t, answers - slow, slow);
@@ -269,17 +287,16 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     answers -= draw(&slow, draw(&t->hung, slow));
     failed += count_hung(m, s, hap_number(f[COLUMN_OPEN]), has_answered);
     errors = smaller(errors, answers);
-    uint64_t excused = excuse_repeats(t, answers - errors, repeats);
-    const struct svc_line line = {.type = SVC_LINE_REQUESTS,
-                                  .id = s->instance_id,
-                                  .agent_id = s->agent_id,
-                                  .requests = answers + failed - excused,
-                                  .bad = errors + failed - excused,
-                                  .slow = slow,
-                                  .not_503 = smaller(others, answers) + failed - excused,
-                                  .repeated = repeats - excused};
     if (s->instance_id != NULL && !t->is_mixed) {
-        report_count(m, line);
+        struct hap_outcomes *o = &t->unreported;
+        o->requests += answers + failed - repeats;
+        o->bad += errors + failed - repeats;
+        o->slow += slow;
+        o->not_503 += smaller(others, answers) + failed - repeats;
+        /* A hang-up raises wretr twice if the same server gets the request again. */
+        (void)draw(&repeats, (retried - smaller(retried, moved)) / 2);
+        o->repeats += repeats;
+        t->unsettled += repeats;
         /* HAProxy itself takes out a server that refuses connections, as one does while
          * it starts, and brings it back within a second. */
         uint64_t refusals = refused + retried + moved - 2 * smaller(retried, moved);
@@ -292,11 +309,42 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     t->is_mixed = false;
 }
 
+/* After a second hang-up, the rules of config.c respond with 502, or without Lua refuse
+ * the response. No server counts that 502, so it is blamed on the servers that have
+ * caused repeats. */
+static void settle_repeats(const struct hap_model *m,
+                           struct hap_pool *p,
+                           char *const *f,
+                           uint64_t unconnected)
+{
+    uint64_t lost = growth_of(hap_number(f[COLUMN_5XX]), &p->tally.errors);
+    (void)draw(&lost, p->tally.explained + unconnected);
+    p->tally.explained = 0;
+    lost += growth_of(hap_number(f[COLUMN_DRESP]), &p->tally.denied);
+    /* Earlier repeats take only the blame that the latest ones leave. */
+    uint64_t for_earlier = lost;
+    mu_map_foreach (e, &p->servers) {
+        (void)draw(&for_earlier,
+                   ((struct hap_server *)e->value)->tally.unreported.repeats);
+    }
+    lost -= for_earlier;
+    mu_map_foreach (e, &p->servers) {
+        struct hap_server *s = e->value;
+        if (s->tally.unsettled > 0) {
+            uint64_t own =
+                draw(&s->tally.unsettled, draw(&lost, s->tally.unreported.repeats));
+            own += draw(&s->tally.unsettled, draw(&for_earlier, s->tally.unsettled));
+            report_server(m, s, own);
+        }
+    }
+}
+
 /* The backend's line follows those of its servers. Its econ has theirs, and the requests
  * that found no server. */
 static void count_unserved(struct hap_model *m, struct hap_pool *p, char *const *f)
 {
     uint64_t count = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
+    settle_repeats(m, p, f, count);
     count -= draw(&p->tally.refused, count);
     p->tally.stalled = 0;
     p->tally.is_due = false;
@@ -332,6 +380,9 @@ void hap_requests_take(struct hap_model *m, char *answer)
         take_notes(m, answer);
         return;
     }
+    /* Only the backend's line tells how repeats have ended. The last look at a server
+     * before its removal has no such line. */
+    bool has_backend = strstr(answer, ",BACKEND,") != NULL;
     for (char *line; (line = hap_next_line(&answer)) != NULL;) {
         char *f[COLUMN_COUNT];
         struct hap_pool *p = hap_split(line, ',', f, COLUMN_COUNT) == COLUMN_COUNT
@@ -349,6 +400,9 @@ void hap_requests_take(struct hap_model *m, char *answer)
             count_unserved(m, p, f);
         } else if (s != NULL && !is_tcp) {
             count_server(m, s, f);
+            if (!has_backend || s->tally.unsettled == 0) {
+                report_server(m, s, 0);
+            }
         }
     }
 }
