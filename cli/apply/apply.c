@@ -13,6 +13,7 @@
 #include "cli/apply/review.h"
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/apply/submission.h"
+#include "cli/commands/readiness.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/https/certificates.h"
@@ -194,7 +195,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         cli_snapshots_report(s, a.sources.stack.folders);
     }
     if (status == CLI_FAILED || status == CLI_CONFLICT) {
-        cli_submission_report_failure(s, a.release, NULL);
+        cli_report_release_failure(s, a.release, NULL);
     }
     cli_planning_forget(&a);
     cli_sources_release(&a.sources);

@@ -160,25 +160,5 @@ static int conclude_release(struct cli_applying *a, int status, bool has_deploym
     return report_record(a, record, status);
 }
 
-void cli_submission_report_failure(struct cli_session *s,
-                                   const char *release,
-                                   const char *unready)
-{
-    if (release == NULL) {
-        return;
-    }
-    mu_auto_free char *path = mu_xasprintf("/muster/releases/%s/failure", release);
-    json_auto_t *report = json_pack("{s:s*}", "unready", unready);
-    mu_auto_free char *body = json_dumps(report, JSON_COMPACT);
-    struct cli_answer answer = {0};
-    struct mu_error err;
-    int rc = cli_client_call(s->client, "POST", path, body, &answer, &err);
-    if (rc < 0 || answer.status >= 500) {
-        cli_hint(s, "The leader has not recorded this failure, so it may list the "
-                    "release as succeeded.");
-    }
-    mu_buf_release(&answer.body);
-}
-
 const struct cli_apply_method cli_submission = {plan_release, send_release,
                                                 conclude_release};

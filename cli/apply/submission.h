@@ -8,10 +8,4 @@
 
 extern const struct cli_apply_method cli_submission;
 
-/* Tell the leader that the command fails, so that it does not record a success. `release`
- * is the id of the record, and `unready` that of a service or job. Both may be NULL. */
-void cli_submission_report_failure(struct cli_session *s,
-                                   const char *release,
-                                   const char *unready);
-
 #endif

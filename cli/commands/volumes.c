@@ -4,8 +4,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <muster/task.h>
+
 #include "apps/app_of_task.h"
 #include "base/alloc.h"
+#include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
@@ -13,6 +16,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
+#include "cli/output/status_line.h"
 #include "cli/output/usage_text.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
@@ -376,7 +380,7 @@ static void tell_restore(struct cli_session *s, const json_t *row, const json_t 
     if (cli_integer(answer, "instances") == 0) {
         mu_auto_free char *start = start_command_of(s, app);
         cli_hint(s, "The data can expire until that instance starts: %s", start);
-    } else {
+    } else if (cli_has(&s->args, CLI_DETACH)) {
         mu_auto_free char *scope = cli_volume_scope(row);
         cli_hint(s, "To see what it waits for: muster app why %s",
                  cli_is(row, "app", app) ? scope : app);
@@ -422,14 +426,63 @@ static json_t *group_by_owner(const json_t *rows)
     return groups;
 }
 
+struct kept_restores {
+    struct cli_status_line line;
+    json_t *responses; /* of the apps that want an instance */
+};
+
+/* A callback of cli_wait(). The instance that a restore replaces may still look ready. */
+static int look_at_kept_restores(void *arg)
+{
+    struct kept_restores *w = arg;
+    size_t i;
+    const json_t *row;
+    json_auto_t *list = NULL;
+    bool is_pending = false;
+    int status = cli_view_own(w->line.s, "/muster/volumes", &list);
+    json_array_foreach (json_object_get(list, "volumes"), i, row) {
+        is_pending |= cli_is(row, "state", "restoring") &&
+                      cli_find(w->responses, "app", cli_text(row, "app")) != NULL;
+    }
+    if (status == CLI_DONE) {
+        struct mu_strings unready = {0};
+        status = cli_volumes_await_users(w->line.s, NULL, w->responses, &unready);
+        mu_strings_release(&unready);
+    }
+    return status == CLI_DONE && is_pending ? CLI_LOOK_AGAIN : status;
+}
+
+static int await_kept_restores(struct cli_session *s, const json_t *responses)
+{
+    size_t i;
+    json_t *response;
+    json_auto_t *awaited = json_array();
+    json_array_foreach (responses, i, response) {
+        if (cli_integer(response, "instances") > 0) {
+            (void)json_array_append(awaited, response);
+        }
+    }
+    if (json_array_size(awaited) == 0) {
+        return CLI_DONE;
+    }
+    struct kept_restores w = {.responses = awaited};
+    cli_status_line_begin(&w.line, s, "The restore");
+    int status = cli_wait(&w.line, look_at_kept_restores, &w);
+    cli_status_line_release(&w.line);
+    if (status == CLI_TIMED_OUT) {
+        cli_hint(s,
+                 "Timed out. The restore continues, and 'muster volume list' shows it.");
+    }
+    return status;
+}
+
 int cli_volume_restore(struct cli_session *s)
 {
     if (cli_has(&s->args, CLI_FROM_BACKUP)) {
         return cli_volume_operate(s);
     }
-    if (cli_has(&s->args, CLI_DETACH) || cli_has(&s->args, CLI_TIMEOUT) ||
-        cli_has(&s->args, CLI_FORCE_MOVE) || cli_has(&s->args, CLI_EMPTY_REST)) {
-        cli_error(s, "--empty-rest, --detach, --timeout and --force need --backup.");
+    if (cli_has(&s->args, CLI_FORCE_MOVE) || cli_has(&s->args, CLI_EMPTY_REST)) {
+        cli_error(s, "--empty-rest and --force need --backup.");
         return CLI_USAGE;
     }
     json_auto_t *found = NULL, *responses = json_array();
@@ -451,6 +504,9 @@ int cli_volume_restore(struct cli_session *s)
             cli_hint(s, "Not restored: the volumes of %s.", scope);
             hint_restore_command(s, json_array_get(rows, 0), owner);
         }
+    }
+    if (status == CLI_DONE && !cli_has(&s->args, CLI_DETACH)) {
+        status = await_kept_restores(s, responses);
     }
     if (s->wants_json && json_object_size(groups) > 1) {
         cli_print_json(s, json_pack("{s:O}", "restores", responses));

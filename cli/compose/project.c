@@ -7,6 +7,7 @@
 #include "cli/apply/apply.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/logs/writers.h"
@@ -133,17 +134,7 @@ int verb_find_project(struct verb *v, bool needs_file, bool shows_warnings)
 
 int verb_read_apps(struct verb *v, json_t **out)
 {
-    struct cli_reply r;
-    mu_auto_free char *encoded = cli_encode(v->group);
-    mu_auto_free char *path = mu_xasprintf("/muster/apps?group=%s", encoded);
-    int status = cli_ask(v->s, "GET", path, NULL, &r);
-    if (status == CLI_DONE && !cli_reply_is_good(&r) &&
-        (r.status != 404 || cli_reply_has_no_route(&r))) {
-        status = cli_reply_explain(v->s, &r);
-    }
-    *out = json_incref(json_object_get(r.json, "apps"));
-    cli_reply_release(&r);
-    return status;
+    return cli_view_group(v->s, v->group, out);
 }
 
 int verb_read_definitions(struct verb *v, json_t **out)

@@ -8,9 +8,8 @@
 #include "cli/apply/apply.h"
 #include "cli/apply/diff.h"
 #include "cli/apply/diff_text.h"
-#include "cli/apply/submission.h"
 #include "cli/commands/progress.h"
-#include "cli/compose/health.h"
+#include "cli/commands/readiness.h"
 #include "cli/compose/images.h"
 #include "cli/compose/job_status.h"
 #include "cli/compose/logs.h"
@@ -168,10 +167,24 @@ static int run_named_jobs(struct verb *v, const struct cli_applied *applied)
             status = cli_run_and_follow(v->s, job, NULL, NULL);
         }
         if (status != CLI_DONE && status != CLI_INTERRUPTED) {
-            cli_submission_report_failure(v->s, applied->release, job);
+            cli_report_release_failure(v->s, applied->release, job);
         }
     }
     return status;
+}
+
+static int await_chosen_services(struct verb *v, const char *release)
+{
+    const char *name;
+    const json_t *unused;
+    json_auto_t *services = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
+    json_auto_t *ids = json_object();
+    json_object_foreach (services, name, unused) {
+        (void)json_object_set_new(ids, cli_text(json_object_get(v->outline, "ids"), name),
+                                  json_true());
+    }
+    const struct cli_readiness wish = {.group = v->group, .ids = ids};
+    return cli_await_release_readiness(v->s, wish, release);
 }
 
 static int release_and_follow(struct verb *v, const json_t *running, bool attaches)
@@ -194,7 +207,7 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
     status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
     status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
     if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {
-        status = verb_await_health(v, applied.release);
+        status = await_chosen_services(v, applied.release);
     }
     if (status == CLI_DONE) {
         verb_warn_of_quota(v);

@@ -62,6 +62,21 @@ static void keep_group(json_t *rows, const char *group)
     }
 }
 
+int cli_view_group(struct cli_session *s, const char *group, json_t **out)
+{
+    struct cli_reply r;
+    mu_auto_free char *encoded = cli_encode(group);
+    mu_auto_free char *path = mu_xasprintf("/muster/apps?group=%s", encoded);
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r) &&
+        (r.status != 404 || cli_reply_has_no_route(&r))) {
+        status = cli_reply_explain(s, &r);
+    }
+    *out = json_incref(json_object_get(r.json, "apps"));
+    cli_reply_release(&r);
+    return status;
+}
+
 int cli_view_apps(struct cli_session *s, const char *group, json_t **out)
 {
     json_t *answer;

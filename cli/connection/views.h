@@ -11,6 +11,8 @@ struct cli_session;
 
 /* The rows of all apps, or of those below a group (NULL: all), sorted by id. */
 int cli_view_apps(struct cli_session *s, const char *group, json_t **out);
+/* The same from Muster's own API only. *out is NULL if the group has no apps. */
+int cli_view_group(struct cli_session *s, const char *group, json_t **out);
 /* One app with its tasks. If there is none with this id, the error names a similar one.
  */
 int cli_view_app(struct cli_session *s, const char *id, json_t **out);

@@ -9,6 +9,7 @@
 #include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/commands/readiness.h"
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -108,7 +109,7 @@ void cli_image_table_release(struct cli_image_table *t)
 
 struct project_order {
     struct cli_status_line line;
-    const char *path;
+    const char *id, *path;
     const json_t *body;
     struct cli_reply reply;
 };
@@ -286,11 +287,19 @@ static int follow_project_order(struct project_order *o)
     if (status != CLI_DONE) {
         return status;
     }
+    const char *release = json_string_value(json_object_get(plan, "release"));
     if (!confirm_project_folders(s, plan)) {
+        cli_report_release_failure(s, release, NULL);
         return CLI_FAILED;
     }
-    cli_say_done(s, deploys || json_is_true(json_object_get(plan, "changed")));
-    return CLI_DONE;
+    if (cli_integer(plan, "restores") > 0) {
+        status = cli_await_release_readiness(s, (struct cli_readiness){.group = o->id},
+                                             release);
+    }
+    if (status == CLI_DONE) {
+        cli_say_done(s, deploys || json_is_true(json_object_get(plan, "changed")));
+    }
+    return status;
 }
 
 /* With --json, standard output gets one value, when the result is known. */
@@ -318,7 +327,7 @@ static int report_project_order(struct project_order *o)
 int cli_project_order(struct cli_session *s, const char *id, json_t *order)
 {
     mu_auto_free char *path = project_path(id, "");
-    struct project_order o = {.path = path, .body = order};
+    struct project_order o = {.id = id, .path = path, .body = order};
     json_auto_t *allowed = cli_guards_encode(&s->args);
     (void)json_object_set(order, "allow", allowed); /* NULL adds nothing */
     cli_status_line_begin(&o.line, s, NULL);

@@ -104,18 +104,20 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume restore",
      .arguments = "VOLUME [APP]",
      .summary = "restore an app's data from a backup or a kept volume",
-     .text = "VOLUME is the id of a volume that an agent has kept after its deletion, or "
-             "the name of a deleted app or project. APP must exist, and defaults to the "
-             "app that had the volume. APP gets an instance that uses the restored data, "
-             "on the host that has the data. If that instance replaces another one, the "
-             "replaced instance's data is also kept.\n\n"
-             "With --backup, name an app, a project or a volume. The data can be "
-             "restored on any host, and the command waits until it is done. The replaced "
-             "data is kept. If you name two apps or projects, the backup of the first is "
-             "restored into the second.\n\n"
-             "  muster volume restore shop staging --backup=latest\n"
-             "  muster volume restore shop/db\n"
-             "  muster volume restore shop/db --backup=latest",
+     .text =
+         "VOLUME is the id of a volume that an agent has kept after its deletion, or "
+         "the name of a deleted app or project. APP must exist, and defaults to the "
+         "app that had the volume. APP gets an instance that uses the restored data, "
+         "on the host that has the data. If that instance replaces another one, the "
+         "replaced instance's data is also kept. The command waits until the services "
+         "are ready.\n\n"
+         "With --backup, name an app, a project or a volume. The data can be "
+         "restored on any host. The replaced "
+         "data is kept. If you name two apps or projects, the backup of the first is "
+         "restored into the second.\n\n"
+         "  muster volume restore shop staging --backup=latest\n"
+         "  muster volume restore shop/db\n"
+         "  muster volume restore shop/db --backup=latest",
      .options = CLI_OPTIONS(CLI_INSTEAD_OF,
                             CLI_AT_NODE,
                             CLI_FROM_BACKUP,

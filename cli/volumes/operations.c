@@ -4,8 +4,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include <muster/task.h>
+
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/commands/readiness.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/views.h"
 #include "cli/described.h"
@@ -113,22 +116,36 @@ static int look_at_operations(void *arg)
     return running > 0 ? CLI_LOOK_AGAIN : CLI_DONE;
 }
 
-/* Say how each operation has ended, or that it goes on. Updates the items of `all`. */
-static int follow_operations(struct cli_status_line *line, json_t *all, bool waits)
+/* Updates the items of `all`. Returns the exit status of the wait alone. */
+static int await_operations(struct cli_status_line *line, json_t *all)
 {
     static const int signals[] = {SIGINT, 0};
     struct cli_session *s = line->s;
-    int status = CLI_DONE;
-    if (waits) {
-        cli_interrupt_open(&s->interrupt, signals);
-        status =
-            cli_wait(line, look_at_operations, &(struct followed_operations){line, all});
-        cli_interrupt_close(&s->interrupt);
-        cli_status_line_clear(line);
-    }
+    cli_interrupt_open(&s->interrupt, signals);
+    int status =
+        cli_wait(line, look_at_operations, &(struct followed_operations){line, all});
+    cli_interrupt_close(&s->interrupt);
+    cli_status_line_clear(line);
     if (status == CLI_UNREACHABLE) {
         cli_error(s, "No master has responded for a minute.");
     }
+    /* A backup has its data, even if the leader still saves the cluster's state. */
+    bool runs = false;
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        runs |= cli_operation_runs(json_array_get(all, i));
+    }
+    return status == CLI_TIMED_OUT && !runs ? CLI_DONE : status;
+}
+
+static bool has_failed_operation(const json_t *all)
+{
+    return cli_find(all, "state", "failed") != NULL;
+}
+
+/* Say how each operation has ended, or that it goes on. Returns the exit status. */
+static int
+tell_operations(struct cli_session *s, const json_t *all, bool waits, int status)
+{
     size_t i;
     const json_t *o;
     json_array_foreach (all, i, o) {
@@ -143,8 +160,89 @@ static int follow_operations(struct cli_status_line *line, json_t *all, bool wai
                      cli_text(o, "id"));
         }
     }
-    return status == CLI_DONE && cli_find(all, "state", "failed") != NULL ? CLI_FAILED
-                                                                          : status;
+    return status == CLI_DONE && has_failed_operation(all) ? CLI_FAILED : status;
+}
+
+static int follow_operations(struct cli_status_line *line, json_t *all, bool waits)
+{
+    int status = waits ? await_operations(line, all) : CLI_DONE;
+    return tell_operations(line->s, all, waits, status);
+}
+
+/* ---- the end of a restore or a move ---- */
+
+int cli_volumes_await_users(struct cli_session *s,
+                            const char *group,
+                            const json_t *owners,
+                            struct mu_strings *out_unready)
+{
+    size_t i, k;
+    const json_t *app, *loan;
+    json_auto_t *list = NULL, *ids = json_object();
+    int status = cli_get(s, "/v2/apps?embed=apps.muster", &list);
+    json_array_foreach (json_object_get(list, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        bool is_meant = group != NULL && cli_is_below(id, group);
+        json_array_foreach (json_object_get(app, "borrows"), k, loan) {
+            is_meant |= cli_find(owners, "app", cli_text(loan, "app")) != NULL;
+        }
+        if (is_meant) {
+            (void)json_object_set_new(ids, id, json_true());
+        }
+    }
+    /* The list has no pods. */
+    json_array_foreach (owners, i, app) {
+        (void)json_object_set_new(ids, cli_text(app, "app"), json_true());
+    }
+    const struct cli_readiness wish = {.group = "/", .ids = ids, .has_restarted = true};
+    return status != CLI_DONE ? status : cli_await_readiness(s, wish, out_unready);
+}
+
+/* Mark the finished operation as failed, here and in the leader's record. `unready` may
+ * be NULL. */
+static void
+report_operation_failure(struct cli_session *s, json_t *o, const char *unready)
+{
+    mu_auto_free char *id = cli_encode(cli_text(o, "id"));
+    mu_auto_free char *path = mu_xasprintf("/muster/backups/operations/%s/failure", id);
+    json_auto_t *report = json_pack("{s:s*}", "unready", unready);
+    struct cli_reply r;
+    if (cli_ask(s, "POST", path, report, &r) == CLI_DONE && cli_reply_is_good(&r)) {
+        (void)json_object_update(o, r.json);
+    } else {
+        (void)json_object_set_new(o, "state", json_string("failed"));
+        (void)json_object_set_new(
+            o, "reason",
+            json_string(
+                "the data is in place, but not all services are ready. The leader "
+                "has not recorded this, and lists the operation as done"));
+    }
+    cli_reply_release(&r);
+}
+
+/* The data is in place. Wait for the selected services, and for all that use the data. */
+static int conclude_operations(struct cli_session *s,
+                               const struct cli_selection *selection,
+                               const json_t *orders,
+                               json_t *all)
+{
+    struct mu_strings unready = {0};
+    /* The services cannot start if their host lacks the release's files. */
+    int status = cli_find(orders, "kind", "restore") != NULL
+                     ? cli_snapshots_confirm_restore(s, orders)
+                     : CLI_DONE;
+    if (status == CLI_DONE) {
+        status = cli_volumes_await_users(
+            s, selection->name == NULL ? selection->id : NULL, orders, &unready);
+    }
+    for (size_t i = 0;
+         (status == CLI_FAILED || status == CLI_TIMED_OUT) && i < json_array_size(all);
+         i++) {
+        report_operation_failure(s, json_array_get(all, i),
+                                 unready.count > 0 ? unready.v[0] : NULL);
+    }
+    mu_strings_release(&unready);
+    return status;
 }
 
 /* ---- commands ---- */
@@ -268,7 +366,8 @@ static int run_orders(struct cli_session *s,
     int status = CLI_DONE;
     size_t next = 0;
     cli_status_line_begin(&line, s, "The operation");
-    while (status == CLI_DONE && next < json_array_size(orders)) {
+    while (status == CLI_DONE && !has_failed_operation(all) &&
+           next < json_array_size(orders)) {
         json_auto_t *answer = NULL;
         status = cli_backups_ask(s, "POST", "/operations", json_array_get(orders, next++),
                                  &answer);
@@ -276,25 +375,27 @@ static int run_orders(struct cli_session *s,
             break;
         }
         json_t *begun = json_object_get(answer, "operations");
-        status = follow_operations(&line, begun, waits);
+        status = waits ? await_operations(&line, begun) : CLI_DONE;
         (void)json_array_extend(all, begun);
         if (moves) {
             follow_first_move(selection->apps, json_array_get(begun, 0), orders);
         }
     }
     cli_status_line_release(&line);
+    bool is_complete = status == CLI_DONE && !has_failed_operation(all);
+    if (is_complete && waits && (moves || cli_find(orders, "kind", "restore") != NULL)) {
+        status = conclude_operations(s, selection, orders, all);
+    }
+    status = tell_operations(s, all, waits, status);
     for (; next < json_array_size(orders); next++) {
         const json_t *order = json_array_get(orders, next);
         mu_auto_free char *title = cli_selection_title(selection, cli_text(order, "app"));
         cli_hint(s, "Not begun: the %s of %s.", cli_text(order, "kind"), title);
     }
-    if (status != CLI_DONE && moves && json_array_size(orders) > 1) {
+    if (!is_complete && moves && json_array_size(orders) > 1) {
         cli_hint(s,
                  "A service is down while its volumes are on different hosts. To bring "
                  "them together, repeat the command with --to.");
-    }
-    if (status == CLI_DONE && waits && cli_find(orders, "kind", "restore") != NULL) {
-        status = cli_snapshots_confirm_restore(s, orders);
     }
     if (s->wants_json && json_array_size(all) > 0) {
         cli_print_json(s, json_pack("{s:O}", "operations", all));

@@ -3,12 +3,22 @@
 #ifndef MU_CLI_VOLUMES_OPERATIONS_H
 #define MU_CLI_VOLUMES_OPERATIONS_H
 
+#include <jansson.h>
+
 struct cli_session;
 struct cli_status_line;
+struct mu_strings;
 
 /* `volume backup`, `verify`, `move`, and `restore --backup`. */
 int cli_volume_operate(struct cli_session *s);
 int cli_volume_cancel(struct cli_session *s);
+
+/* Like cli_await_readiness(), for the `app` of each object in `owners`, the borrowers of
+ * its volumes, and the apps in `group`, which may be NULL. */
+int cli_volumes_await_users(struct cli_session *s,
+                            const char *group,
+                            const json_t *owners,
+                            struct mu_strings *out_unready);
 
 /* Move all instances with volumes away from the agent with the id `node`, one at a time.
  * Prints no JSON, and returns the exit status. */

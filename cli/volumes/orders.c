@@ -204,17 +204,26 @@ static int narrow_to_backup(const struct order_plan *p, const char *wanted)
             (void)json_array_remove(p->orders, i);
         }
     }
+    if (json_array_size(p->orders) > 0 && cli_is(p->model, "kind", "restore")) {
+        mu_auto_free char *title = cli_selection_title(
+            p->selection, cli_text(json_array_get(p->orders, 0), "app"));
+        cli_hint(p->s, "The backup %s is of %s. All other volumes keep their data.",
+                 wanted, title);
+    }
     return CLI_DONE;
 }
 
-static bool has_only_pins(const struct cli_selection *selection, const char *owner)
+/* With `or_files`, a read-only copy of the project's files counts like a pin. */
+static bool
+has_only_pins(const struct cli_selection *selection, const char *owner, bool or_files)
 {
     const json_t *app = cli_find(selection->apps, "id", owner);
     json_t *volumes = json_object_get(selection->owners, owner);
     const char *name;
     const json_t *unused;
     json_object_foreach (volumes, name, unused) {
-        if (cli_volume_kind(app, name) != MU_COMPOSE_PIN) {
+        uint32_t kind = cli_volume_kind(app, name);
+        if (kind != MU_COMPOSE_PIN && (!or_files || kind != MU_COMPOSE_FILES)) {
             return false;
         }
     }
@@ -251,13 +260,28 @@ static bool takes_part(const struct order_plan *p, const char *owner)
     return true;
 }
 
+/* Only the user knows whether the services can work with data of different ages. */
+static int refuse_mixed_restore(const struct order_plan *p)
+{
+    size_t i;
+    const json_t *order;
+    cli_error(p->s, "Nothing is restored, because that would mix old and new data.");
+    cli_hint(p->s, "To restore only the parts that have a backup, name each of them:");
+    json_array_foreach (p->orders, i, order) {
+        cli_hint(p->s, "  muster volume restore %s --backup=latest",
+                 cli_text(order, "app") + 1);
+    }
+    return CLI_CONFLICT;
+}
+
 static void hint_shared_volumes(const struct order_plan *p)
 {
     const char *owner;
     json_t *volumes;
     json_object_foreach (p->selection->owners, owner, volumes) {
         const json_t *app = cli_find(p->selection->apps, "id", owner);
-        if (strcmp(owner, p->selection->id) != 0 && !has_only_pins(p->selection, owner) &&
+        if (strcmp(owner, p->selection->id) != 0 &&
+            !has_only_pins(p->selection, owner, false) &&
             json_is_object(json_object_get(app, "backup"))) {
             mu_auto_free char *title = cli_selection_title(p->selection, owner);
             cli_hint(p->s,
@@ -277,20 +301,30 @@ static int plan_with_backups(const struct order_plan *p)
     bool restores = cli_is(p->model, "kind", "restore");
     /* Other services may write to the volumes that this one borrows. */
     if (restores && is_own_app_selected(selection) &&
-        !has_only_pins(selection, selection->id)) {
+        !has_only_pins(selection, selection->id, false)) {
         hint_shared_volumes(p);
         return CLI_DONE;
     }
     const char *owner, *wanted = cli_text(p->model, "backup");
     json_t *volumes;
+    bool omits_data = false;
     json_object_foreach (selection->owners, owner, volumes) {
-        if (!has_only_pins(selection, owner) && takes_part(p, owner)) {
+        if (has_only_pins(selection, owner, false)) {
+            continue;
+        }
+        if (takes_part(p, owner)) {
             add_order(p, owner);
+        } else {
+            omits_data |= !has_only_pins(selection, owner, true);
         }
     }
+    /* The id of a backup names one part. */
+    bool names_backup = wanted[0] != '\0' && strcmp(wanted, "latest") != 0;
+    if (restores && omits_data && !names_backup && json_array_size(p->orders) > 0) {
+        return refuse_mixed_restore(p);
+    }
     int status = CLI_DONE;
-    if (json_array_size(p->orders) > 1 && wanted[0] != '\0' &&
-        strcmp(wanted, "latest") != 0) {
+    if (json_array_size(p->orders) > 1 && names_backup) {
         status = narrow_to_backup(p, wanted);
     }
     if (status == CLI_DONE && json_array_size(p->orders) == 0 &&

@@ -200,6 +200,7 @@ POST /muster/volumes/{id}/replace /muster/volumes/$volume/replace =400
 DELETE /muster/volumes/{id} /muster/volumes/$volume =409
 POST /muster/backups/operations <backup =409
 DELETE /muster/backups/operations/{id} =404
+POST /muster/backups/operations/{id}/failure =404
 GET,DELETE /muster/backups/downloads/{id} =404
 POST /muster/backups/downloads/{id}/files =404
 """, "operator": """

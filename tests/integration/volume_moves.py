@@ -295,6 +295,30 @@ def commands_take_projects_services_and_names():
         check(c.running("shop/db")[0]["host"] == "old" and [path.read_text() for path in files().values()] == ["saved\n"] * 3, "the project has its kept data")
 
 
+def a_restore_is_done_when_the_service_is_ready():
+    with hosts_with_backups() as c:
+        def restore(word, code):
+            said = c.run("volume", "restore", word, "--backup=latest", code=code)
+            return said, [{}, *(one for one in c.get("/muster/backups")["operations"] if one["kind"] == "restore")][-1]
+        gate = c.dir / "gate"
+        gate.touch()
+        checks = [{"protocol": "COMMAND", "command": {"value": "sleep 1; test -e started"}, "intervalSeconds": 1, "delaySeconds": 0}]
+        db = {**service("db", ["data"]), "healthChecks": checks}
+        db["cmd"] = f"test -e {gate} || {{ sleep 2; exit 1; }}; touch started; {db['cmd']}"
+        uploads = {key: value for key, value in service("uploads", ["files"]).items() if key != "backup"}
+        c.run("backup", "target", "add", "safe", c.dir / "safe")
+        c.accepted("PUT", "/v2/apps", [db, uploads])
+        c.wait_quiet()
+        c.run("volume", "backup", "shop")
+        said, last = restore("shop", 5)
+        check("restore shop/db --backup" in said and not last, "a restore that would mix old and new data names the parts, and does not begin", said, last)
+        said, last = restore("shop/db", 0)
+        check(last["state"] == "done" and c.get("/muster/apps/shop/db")["healthy"] == 1, "the command has waited for the health check", said, last)
+        gate.unlink()
+        said, last = restore("shop/db", 1)
+        check(last["state"] == "failed" and "/shop/db" in last["reason"] and "is done" not in said, "the record has the command's result", said, last)
+
+
 def data_under_a_former_key_is_not_mistaken():
     with hosts_with_backups() as c:
         def deploy(name, keys):
@@ -381,4 +405,4 @@ if __name__ == "__main__":
     main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
          a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced,
          commands_take_projects_services_and_names, new_volumes_avoid_a_nearly_full_disk,
-         *cluster.if_long(data_under_a_former_key_is_not_mistaken, a_retired_owner_is_verified_only_like_its_own_group))
+         *cluster.if_long(a_restore_is_done_when_the_service_is_ready, data_under_a_former_key_is_not_mistaken, a_retired_owner_is_verified_only_like_its_own_group))

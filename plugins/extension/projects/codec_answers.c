@@ -646,6 +646,7 @@ static json_t *job_step_value(struct answering *a, const struct prj_job_step *s)
 json_t *prj_plan_answer(const struct prj_project *j,
                         const struct prj_plan *plan,
                         const struct plug_viewer *v,
+                        const char *release,
                         const char *deployment,
                         int64_t version_ms)
 {
@@ -680,12 +681,12 @@ json_t *prj_plan_answer(const struct prj_project *j,
     }
     const struct prj_release *target = prj_book_numbered(&j->book, plan->restores);
     prj_summarize_plan(steps, target != NULL ? target->commit : NULL);
-    return json_pack("{s:b, s:s*, s:o*, s:o*, s:o*, s:o, s:o, s:o}", "changed",
-                     prj_plan_changes(plan), "deploymentId", deployment, "version",
-                     deployment != NULL ? time_value(version_ms) : NULL, "restores",
-                     optional_number(plan->restores), "newest",
-                     optional_number(j->book.last_number), "steps", steps, "kept", kept,
-                     "warnings", warnings);
+    return json_pack(
+        "{s:b, s:s*, s:s*, s:o*, s:o*, s:o*, s:o, s:o, s:o}", "changed",
+        prj_plan_changes(plan), "release", release, "deploymentId", deployment, "version",
+        deployment != NULL ? time_value(version_ms) : NULL, "restores",
+        optional_number(plan->restores), "newest", optional_number(j->book.last_number),
+        "steps", steps, "kept", kept, "warnings", warnings);
 }
 
 int prj_status_of_code(int code)

@@ -14,10 +14,11 @@ json_t *prj_project_answer(const struct prj *p,
                            const struct prj_project *j,
                            const struct plug_viewer *v,
                            bool with_releases);
-/* In both, `deployment` may be NULL. */
+/* `release` and `deployment` may be NULL. */
 json_t *prj_plan_answer(const struct prj_project *j,
                         const struct prj_plan *plan,
                         const struct plug_viewer *v,
+                        const char *release,
                         const char *deployment,
                         int64_t version_ms);
 json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment);

@@ -61,6 +61,7 @@ struct prj_operation {
     uint64_t planned_at, marks_version; /* versions of struct prj */
     bool replaces;                      /* the running deployments */
     bool has_changed_jobs;
+    char *release; /* the id of a rollback's record */
     char *deployment;
     int64_t version_ms;
     /* The refusal. `deployment` is then the one that is in the way, or NULL. */
@@ -434,6 +435,7 @@ static void submit_rollback(struct prj_operation *o)
         rel_record_destroy(r);
         return;
     }
+    o->release = mu_xstrdup(r->label.id.s);
     o->awaited++;
     rel_runner_start(r, on_rollback_begun, o);
 }
@@ -460,9 +462,9 @@ static void end_operation(struct prj_operation *o)
                               : prj_coded_refusal(o->text, o->code));
     } else {
         adopt_deployment(o);
-        plug_reply(
-            p->host, o->x, 200,
-            prj_plan_answer(o->j, &o->plan, &o->viewer, o->deployment, o->version_ms));
+        plug_reply(p->host, o->x, 200,
+                   prj_plan_answer(o->j, &o->plan, &o->viewer, o->release, o->deployment,
+                                   o->version_ms));
     }
     if (o->j != NULL && o->j->operation == o) {
         o->j->operation = NULL;
@@ -471,6 +473,7 @@ static void end_operation(struct prj_operation *o)
     prj_plan_release(&o->plan);
     mu_strings_release(&o->order.services);
     mu_strings_release(&o->order.volumes);
+    free(o->release);
     free(o->deployment);
     free(o->text);
     free(o);

@@ -3,6 +3,7 @@
 
 #include <muster/notices.h>
 
+#include "apps/moves.h"
 #include "kit/alloc.h"
 #include "leader/borrowers.h"
 #include "leader/coverage.h"
@@ -385,6 +386,28 @@ static void tell_end(const struct bk_operation *o)
                   (!is_trial || tries_newest(o)) && o->machine.fault != BK_CANCELLED &&
                   o->machine.fault != BK_HOST_AWAY && o->machine.fault != BK_HOME_CHANGED;
     mu_notice_tell(o->env->host, &n);
+}
+
+void bk_operation_note_unready(struct bk_env *env, json_t *record, const char *unready)
+{
+    if (!plug_has_text(record, OPERATION.state, "done")) {
+        return;
+    }
+    const char *id = plug_get_text(record, OPERATION.app);
+    /* All viewers of the app read the reason, so it names no app of another group. */
+    struct mu_app *app =
+        unready != NULL && !plug_is_stranger(unready, id) ? bk_app(env, unready) : NULL;
+    mu_auto_free char *reason = mu_xasprintf("the data is in place, but %s was not ready",
+                                             app != NULL ? app->id : "a service");
+    mu_app_unref(app);
+    plug_set(record, OPERATION.state, json_string("failed"));
+    plug_set(record, OPERATION.reason, bk_string(reason));
+    mu_auto_free char *text =
+        mu_xasprintf("The %s of %s has failed: %s.",
+                     plug_get_text(record, OPERATION.kind), id, reason);
+    mu_auto_free char *command = mu_xasprintf("muster volume backups %s", id);
+    const struct mu_notice n = {sizeof(n), "backup", text, id, .command = command};
+    mu_notice_tell(env->host, &n);
 }
 
 static void free_operation(struct bk_operation *o)

@@ -20,5 +20,8 @@ json_t *bk_operations_list(const struct bk_env *env);
 void bk_operations_wake(struct bk_env *env);
 /* Abandon all, and leave their records to the next leader. */
 void bk_operations_drop(struct bk_env *env);
+/* Turn a finished operation that is done into a failed one. `unready` is an app's id, or
+ * NULL. The caller stores the record. */
+void bk_operation_note_unready(struct bk_env *env, json_t *record, const char *unready);
 
 #endif

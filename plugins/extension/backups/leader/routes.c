@@ -361,6 +361,32 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
     }
 }
 
+/* An operation ends when its instance has started. Its client then waits for the
+ * services, as after a release, and reports if they do not get ready. */
+static void
+on_failure(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    const struct call c = {arg, x, .principal = req->principal};
+    json_auto_t *body = json_loadb(req->body, req->body_len, 0, NULL);
+    json_t *r = bk_find(c.env->leader->ended, OPERATION.id, req->params[0]);
+    const char *unready = NULL;
+    if (r == NULL || !is_listed(&c, r) ||
+        !plug_has_text(r, OPERATION.user, c.principal != NULL ? c.principal : "") ||
+        (!plug_has_text(r, OPERATION.kind, "restore") &&
+         !plug_has_text(r, OPERATION.kind, "move"))) {
+        bk_refuse(arg, x, 404, "There is no finished restore or move '%.64s' of yours.",
+                  req->params[0]);
+    } else if (json_unpack(body, "{s?s !}", "unready", &unready) < 0) {
+        bk_refuse(arg, x, 400,
+                  "The body must be an object. It may have the ID of a service as "
+                  "'unready'.");
+    } else {
+        json_auto_t *one = json_pack("[O]", r);
+        bk_operation_note_unready(arg, r, unready);
+        reply_when_stored(&c, one, 200, public_operation(arg, r));
+    }
+}
+
 /* ---- new operations ---- */
 
 /* Return a member of the wish that this valid kind does not take, or NULL. */
@@ -795,6 +821,8 @@ int bk_operation_routes_add(struct bk_env *env, struct mu_error *err)
         {"POST", all, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_new_operation},
         {"GET", one, MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_operation},
         {"DELETE", one, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_operation},
+        {"POST", BK_PATH "/operations/{id}/failure", MU_ACTION_CHANGE_APPS,
+         PLUG_AT_LEADER, on_failure},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = env,
                                            .admit = bk_admit};

@@ -1857,6 +1857,7 @@ export interface ProjectPlan {
   changed: boolean; // Whether the request changes anything.
   deploymentId?: string; // ID of the deployment, if one was started.
   version?: string; // Version timestamp of the deployment.
+  release?: string; // For a rollback that has begun: the ID for `/muster/releases/{id}`.
   restores?: number; // Number of the release that a rollback restores.
   newest?: number; // Number of the latest release.
   steps: Step[]; // The changes that the action makes.
