@@ -205,7 +205,7 @@ report_operation_failure(struct cli_session *s, json_t *o, const char *unready)
 {
     mu_auto_free char *id = cli_encode(cli_text(o, "id"));
     mu_auto_free char *path = mu_xasprintf("/muster/backups/operations/%s/failure", id);
-    json_auto_t *report = json_pack("{s:s*}", "unready", unready);
+    json_auto_t *report = json_pack("{s:s*}", "app", unready);
     struct cli_reply r;
     if (cli_ask(s, "POST", path, report, &r) == CLI_DONE && cli_reply_is_good(&r)) {
         (void)json_object_update(o, r.json);

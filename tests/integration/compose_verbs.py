@@ -188,7 +188,7 @@ def one_command_family_covers_a_life():
             p("backup")
             check("db" in p("backup", "--list").stdout.split(), "the backup is listed")
             shell("db", "echo lost > /data/row")
-            check("operator" in p("restore", "--backup=latest", status=1).stderr, "a deployer may not restore")
+            check("operator" in p("restore", "db", "--backup=latest", status=1).stderr, "a deployer may not restore")
             fetch = "volume", "copy", "--backup=latest", "life/db:./dbdata/row", str(p.dir / "fetched")
             check("operator" in muster(*fetch, status=1).stderr, "nor read a backup")
             muster(*fetch, who="operator")

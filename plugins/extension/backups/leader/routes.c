@@ -376,10 +376,10 @@ on_failure(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
          !plug_has_text(r, OPERATION.kind, "move"))) {
         bk_refuse(arg, x, 404, "There is no finished restore or move '%.64s' of yours.",
                   req->params[0]);
-    } else if (json_unpack(body, "{s?s !}", "unready", &unready) < 0) {
+    } else if (json_unpack(body, "{s?s !}", WISH.app.key, &unready) < 0) {
         bk_refuse(arg, x, 400,
-                  "The body must be an object. It may have the ID of a service as "
-                  "'unready'.");
+                  "The body must be an object. It may have the ID of an unready "
+                  "service as 'app'.");
     } else {
         json_auto_t *one = json_pack("[O]", r);
         bk_operation_note_unready(arg, r, unready);
