@@ -54,9 +54,8 @@ static void explain_conflict(const struct cli_folder_plan *p, size_t index)
                   name, other);
         break;
     case MERGE_IS_PART:
-        cli_error(p->s,
-                  "%s may belong to one database with %s, which the service has changed.",
-                  name, other);
+        cli_error(p->s, "%s may belong to one database with the service's %s.", name,
+                  other);
         break;
     case MERGE_NOT_EMPTY:
         cli_error(

@@ -267,6 +267,31 @@ def a_rewritten_development_copy_replaces_no_redis_log():
             r.refuses("may belong to one database", flags="--new-origin")
 
 
+def redis_keeps_the_list_of_its_files():
+    with Cluster() as c:
+        r = Site(c, {"app/README": "data", "app/app.js": "1", "app/logo.png": "\0old", ".gitignore": "dump.rdb\n"})
+        with redis(r.dir / "app") as ask:
+            ask("set", "seed", "1")
+        r.git("add", "-A")
+        r.up()
+        with redis(r.volume) as ask:
+            ask("set", "order", "real")
+        put(r.volume, {"app.1.log": "started", "logo.png.webp": "\0converted", "logo.png.gz": "\0packed"})
+        put(r.dir, {".gitignore": "*.rdb\n*.aof\n", "app/app.js": "2", "app/logo.png": "\0new"})
+        r.git("rm", "-rf", "--cached", "app")
+        manifest = r.dir / "app/appendonlydir/appendonly.aof.manifest"
+        manifest.write_text(manifest.read_text().replace(".1.", ".2."))
+        r.git("add", "-A")
+        r.refuses("appendonly.aof.manifest may belong to one database")
+        r.git("rm", "-f", str(manifest))
+        r.refuses("appendonly.aof.manifest may belong to one database")
+        r.write(".gitignore", "*.rdb\n*.aof\n*.manifest\n")
+        r.up()
+        with redis(r.volume) as ask:
+            has([ask("get", "order"), *((r.volume / name).read_text() for name in ("app.js", "logo.png"))], ["real", "2", "\0new"],
+                "the key stays, and the tracked files arrive")
+
+
 def a_run_sends_its_own_untracked_files():
     with Cluster() as c:
         r = Shop(c)
@@ -336,5 +361,6 @@ def a_directory_gets_its_owner():
 if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
-                 redis_keeps_its_keys, a_rewritten_development_copy_replaces_no_redis_log, a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
+                 redis_keeps_its_keys, a_rewritten_development_copy_replaces_no_redis_log, redis_keeps_the_list_of_its_files,
+                 a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
                  a_host_without_snapshots_gets_its_files_from_the_cli, a_directory_gets_its_owner)

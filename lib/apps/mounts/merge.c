@@ -235,10 +235,22 @@ static bool is_named_to_win(const struct merge *m, const struct vf_entry *target
     return is && !target->is_fill;
 }
 
+/* Web servers keep compressed and converted copies beside the files that they serve. */
+static bool is_suffix_of_copy(const char *suffix)
+{
+    static const char *const suffixes[] = {".avif", ".br", ".gz", ".webp", ".zst"};
+    bool is = false;
+    for (size_t i = 0; i < MU_COUNT_OF(suffixes); i++) {
+        is |= is_equal(suffix, suffixes[i]);
+    }
+    return is;
+}
+
 static bool is_log_name(const char *name, const char *database)
 {
     const char *suffix = has_prefix(name, database) ? name + strlen(database) : "";
-    return strspn(suffix, LOG_SEPARATORS) > 0 && strchr(suffix, '/') == NULL;
+    return strspn(suffix, LOG_SEPARATORS) > 0 && strchr(suffix, '/') == NULL &&
+           !is_suffix_of_copy(suffix);
 }
 
 void merge_add_overwritten_logs(struct merge *m)
@@ -359,6 +371,34 @@ static const char *find_used_part(struct merge *m, const char *path)
     return NULL;
 }
 
+/* A text such as log.aof.manifest lists the numbered parts of a database, such as
+ * log.aof.2.rdb. Without it they are lost, though the service may never have changed it.
+ * A name with one dot does not count, so app.js may change beside app.1.log. */
+static const char *find_numbered_part(struct merge *m, const char *path)
+{
+    const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
+    name += strspn(name, ".");
+    const char *dot = strrchr(name, '.');
+    if (dot == strchr(name, '.')) {
+        return NULL;
+    }
+    mu_auto_free char *directory = directory_of(path),
+                      *prefix = mu_xstrndup(path, (size_t)(dot + 1 - path));
+    need_listing(m, directory);
+    for (size_t i = first_from(&m->listing, prefix);
+         i < m->listing.count && has_prefix(m->listing.v[i].path, prefix); i++) {
+        const struct vf_entry *e = &m->listing.v[i];
+        const char *number = e->path + strlen(prefix);
+        size_t digits = strspn(number, "0123456789");
+        if (e->kind == VF_FILE && digits > 0 && number[digits] == '.' &&
+            strchr(number, '/') == NULL &&
+            (!is_of_release(m, e->path) || is_written_by_service(m, e->path))) {
+            return e->path;
+        }
+    }
+    return NULL;
+}
+
 typedef bool (*merge_test_cb)(const struct merge *m, const struct vf_entry *e);
 
 static bool is_foreign_file(const struct merge *m, const struct vf_entry *e)
@@ -437,6 +477,10 @@ guard_databases(struct merge *m, const struct vf_entry *target, struct merge_ste
         return MERGE_IS_LOG;
     }
     if (may_be_log && !wins && (step->other = find_used_part(m, target->path)) != NULL) {
+        return MERGE_IS_PART;
+    }
+    if (found->kind == VF_FILE && found->is_text && !wins &&
+        (step->other = find_numbered_part(m, target->path)) != NULL) {
         return MERGE_IS_PART;
     }
     return MERGE_WRITE;

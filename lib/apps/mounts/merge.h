@@ -22,12 +22,12 @@ enum merge_outcome {
                   */
     MERGE_HELD,  /* the change is skipped, because its directory has a conflict */
     /* Conflicts. The path and its entry in the manifest stay. */
-    MERGE_CHANGED,   /* the service has changed the path too */
-    MERGE_OPEN,      /* the service has the file open for writing */
-    MERGE_HAS_LOG,   /* the service has written `other`, which may be this file's log */
-    MERGE_IS_LOG,    /* the file may be a log of the service's database `other` */
-    MERGE_IS_PART,   /* the file may belong with `other`, a sent file that has data now */
-    MERGE_NOT_EMPTY, /* a file would replace a directory that has `other` */
+    MERGE_CHANGED,    /* the service has changed the path too */
+    MERGE_OPEN,       /* the service has the file open for writing */
+    MERGE_HAS_LOG,    /* the service has written `other`, which may be this file's log */
+    MERGE_IS_LOG,     /* the file may be a log of the service's database `other` */
+    MERGE_IS_PART,    /* the file may belong with `other`, which has the service's data */
+    MERGE_NOT_EMPTY,  /* a file would replace a directory that has `other` */
     MERGE_AMONG_DATA, /* a deletion below a listed path that has the service's `other` */
     MERGE_AMBIGUOUS,  /* the entry `is_fill`, and the volume is not new */
 };
