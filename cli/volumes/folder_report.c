@@ -127,7 +127,7 @@ static bool report_conflicts(const struct cli_folder_plan *p)
         } else if (merge_is_conflict(step->outcome) && step->outcome != MERGE_AMBIGUOUS &&
                    count++ < NAMED_MAX) {
             explain_conflict(p, i);
-            may_be_database |= step->outcome == MERGE_CHANGED
+            may_be_database |= step->outcome == MERGE_CHANGED && step->other == NULL
                                    ? step->found->kind == VF_FILE && !step->found->is_text
                                    : step->outcome != MERGE_NOT_EMPTY;
             first = first == NULL && step->outcome != MERGE_NOT_EMPTY

@@ -269,15 +269,18 @@ def a_rewritten_development_copy_replaces_no_redis_log():
 
 def redis_keeps_the_list_of_its_files():
     with Cluster() as c:
-        r = Site(c, {"app/README": "data", "app/app.js": "1", "app/logo.png": "\0old", ".gitignore": "dump.rdb\n"})
+        r = Site(c, {"app/README": "data", "app/app.min.js": "1", "app/logo.png": "\0old", ".gitignore": "dump.rdb\n"})
         with redis(r.dir / "app") as ask:
             ask("set", "seed", "1")
         r.git("add", "-A")
         r.up()
         with redis(r.volume) as ask:
             ask("set", "order", "real")
-        put(r.volume, {"app.1.log": "started", "logo.png.webp": "\0converted", "logo.png.gz": "\0packed"})
-        put(r.dir, {".gitignore": "*.rdb\n*.aof\n", "app/app.js": "2", "app/logo.png": "\0new"})
+        base = r.dir / "app/appendonlydir/appendonly.aof.1.base.rdb"
+        base.write_bytes(base.read_bytes() + b"\0")
+        r.refuses("appendonly.aof.1.base.rdb may belong to one database")
+        put(r.volume, {"app.min.20270108.bak": "1", "logo.png.webp": "\0converted", "logo.png.gz": "\0packed"})
+        put(r.dir, {".gitignore": "*.rdb\n*.aof\n", "app/app.min.js": "2", "app/logo.png": "\0new"})
         r.git("rm", "-rf", "--cached", "app")
         manifest = r.dir / "app/appendonlydir/appendonly.aof.manifest"
         manifest.write_text(manifest.read_text().replace(".1.", ".2."))
@@ -285,10 +288,13 @@ def redis_keeps_the_list_of_its_files():
         r.refuses("appendonly.aof.manifest may belong to one database")
         r.git("rm", "-f", str(manifest))
         r.refuses("appendonly.aof.manifest may belong to one database")
+        with (r.volume / "appendonlydir" / manifest.name).open("a") as edited:
+            edited.write("# edited\n")
+        r.refuses("Do that for all files of its database")
         r.write(".gitignore", "*.rdb\n*.aof\n*.manifest\n")
         r.up()
         with redis(r.volume) as ask:
-            has([ask("get", "order"), *((r.volume / name).read_text() for name in ("app.js", "logo.png"))], ["real", "2", "\0new"],
+            has([ask("get", "order"), *((r.volume / name).read_text() for name in ("app.min.js", "logo.png"))], ["real", "2", "\0new"],
                 "the key stays, and the tracked files arrive")
 
 

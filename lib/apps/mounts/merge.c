@@ -207,6 +207,17 @@ static bool is_of_release(const struct merge *m, const char *path)
            (!is_equal(base->was, base->hash) || !(base->is_seed || target->is_fill));
 }
 
+/* Web servers keep compressed and converted copies beside the files that they serve. */
+static bool is_suffix_of_copy(const char *suffix)
+{
+    static const char *const suffixes[] = {".avif", ".br", ".gz", ".webp", ".zst"};
+    bool is = false;
+    for (size_t i = 0; i < MU_COUNT_OF(suffixes); i++) {
+        is |= is_equal(suffix, suffixes[i]);
+    }
+    return is;
+}
+
 /* A database applies any log that it finds beside its file. */
 static const char *find_database_of(struct merge *m, const char *path)
 {
@@ -215,7 +226,8 @@ static const char *find_database_of(struct merge *m, const char *path)
     name += strspn(name, ".");
     for (const char *end = name; (end = strpbrk(end, LOG_SEPARATORS)) != NULL; end++) {
         mu_auto_free char *other = mu_xstrndup(path, (size_t)(end - path));
-        if (end == name || !may_be_database(look_at(m, other))) {
+        if (end == name || is_suffix_of_copy(end) ||
+            !may_be_database(look_at(m, other))) {
             continue;
         }
         if (!is_of_release(m, other) || is_written_by_service(m, other)) {
@@ -233,17 +245,6 @@ static bool is_named_to_win(const struct merge *m, const struct vf_entry *target
         is |= is_equal(m->overwritten.v[i], target->path);
     }
     return is && !target->is_fill;
-}
-
-/* Web servers keep compressed and converted copies beside the files that they serve. */
-static bool is_suffix_of_copy(const char *suffix)
-{
-    static const char *const suffixes[] = {".avif", ".br", ".gz", ".webp", ".zst"};
-    bool is = false;
-    for (size_t i = 0; i < MU_COUNT_OF(suffixes); i++) {
-        is |= is_equal(suffix, suffixes[i]);
-    }
-    return is;
 }
 
 static bool is_log_name(const char *name, const char *database)
@@ -371,32 +372,43 @@ static const char *find_used_part(struct merge *m, const char *path)
     return NULL;
 }
 
-/* A text such as log.aof.manifest lists the numbered parts of a database, such as
- * log.aof.2.rdb. Without it they are lost, though the service may never have changed it.
- * A name with one dot does not count, so app.js may change beside app.1.log. */
+/* Such as "2.base.rdb", but not "20270108.bak". */
+static bool is_numbered_suffix(const char *suffix)
+{
+    size_t digits = strspn(suffix, "0123456789");
+    return digits > 0 && suffix[digits] == '.' &&
+           strchr(suffix + digits + 1, '.') != NULL && strchr(suffix, '/') == NULL;
+}
+
+/* log.aof.manifest, log.aof.2.base.rdb and log.aof.2.incr.aof are one database, though
+ * the service may have changed only one of them. A name with one dot belongs to no such
+ * set, so app.js may change beside app.1.log.gz. */
 static const char *find_numbered_part(struct merge *m, const char *path)
 {
     const char *slash = strrchr(path, '/'), *name = slash != NULL ? slash + 1 : path;
-    name += strspn(name, ".");
-    const char *dot = strrchr(name, '.');
-    if (dot == strchr(name, '.')) {
+    const char *first = strchr(name + strspn(name, "."), '.');
+    const char *dot = first != NULL ? strchr(first + 1, '.') : NULL;
+    if (dot == NULL || look_at(m, path)->kind != VF_FILE) {
         return NULL;
+    }
+    while (!is_numbered_suffix(dot + 1) && strchr(dot + 1, '.') != NULL) {
+        dot = strchr(dot + 1, '.');
     }
     mu_auto_free char *directory = directory_of(path),
                       *prefix = mu_xstrndup(path, (size_t)(dot + 1 - path));
     need_listing(m, directory);
+    const char *part = NULL;
+    /* The loop goes on after a match, so that one round asks about all parts. */
     for (size_t i = first_from(&m->listing, prefix);
          i < m->listing.count && has_prefix(m->listing.v[i].path, prefix); i++) {
         const struct vf_entry *e = &m->listing.v[i];
-        const char *number = e->path + strlen(prefix);
-        size_t digits = strspn(number, "0123456789");
-        if (e->kind == VF_FILE && digits > 0 && number[digits] == '.' &&
-            strchr(number, '/') == NULL &&
+        if (e->kind == VF_FILE && is_numbered_suffix(e->path + strlen(prefix)) &&
+            !is_equal(e->path, path) &&
             (!is_of_release(m, e->path) || is_written_by_service(m, e->path))) {
-            return e->path;
+            part = e->path;
         }
     }
-    return NULL;
+    return part;
 }
 
 typedef bool (*merge_test_cb)(const struct merge *m, const struct vf_entry *e);
@@ -479,8 +491,7 @@ guard_databases(struct merge *m, const struct vf_entry *target, struct merge_ste
     if (may_be_log && !wins && (step->other = find_used_part(m, target->path)) != NULL) {
         return MERGE_IS_PART;
     }
-    if (found->kind == VF_FILE && found->is_text && !wins &&
-        (step->other = find_numbered_part(m, target->path)) != NULL) {
+    if (!wins && (step->other = find_numbered_part(m, target->path)) != NULL) {
         return MERGE_IS_PART;
     }
     return MERGE_WRITE;
@@ -522,6 +533,7 @@ static enum merge_outcome judge_path(struct merge *m, size_t index)
         if (target->is_fill || !step->found->is_text ||
             merge_path_above(&m->overwritten, target->path) == NULL ||
             has_binary_part(m, target->path)) {
+            step->other = find_numbered_part(m, target->path);
             return MERGE_CHANGED;
         }
     }
@@ -572,7 +584,7 @@ static void hold_if_deleted(struct merge *m, const struct vf_entry *target)
 
 bool merge_is_edit(const struct merge_step *step, const char *target_hash)
 {
-    return step->outcome == MERGE_CHANGED && step->found != NULL &&
+    return step->outcome == MERGE_CHANGED && step->found != NULL && step->other == NULL &&
            !is_equal(target_hash, VF_ABSENT) && !step->found->is_open &&
            !may_be_database(step->found);
 }

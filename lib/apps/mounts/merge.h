@@ -22,7 +22,7 @@ enum merge_outcome {
                   */
     MERGE_HELD,  /* the change is skipped, because its directory has a conflict */
     /* Conflicts. The path and its entry in the manifest stay. */
-    MERGE_CHANGED,    /* the service has changed the path too */
+    MERGE_CHANGED,    /* the service has changed it too; `other` may belong with it */
     MERGE_OPEN,       /* the service has the file open for writing */
     MERGE_HAS_LOG,    /* the service has written `other`, which may be this file's log */
     MERGE_IS_LOG,     /* the file may be a log of the service's database `other` */
