@@ -288,7 +288,7 @@ static bool thin_pack(const char *path, int64_t pack, const struct extents *used
 /* The number behind the prefix, or 0. */
 static int64_t number_in(const char *name, const char *prefix)
 {
-    int64_t number;
+    int64_t number = 0;
     bool has = strncmp(name, prefix, strlen(prefix)) == 0 &&
                mu_parse_i64(name + strlen(prefix), &number, NULL) == 0;
     return has ? number : 0;
