@@ -124,7 +124,8 @@ def open_part(part):
         # The volume's latest backup may be of this run.
         stored = json.loads(s.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][-1]
         s.run("volume", "restore", "shop/web", f"--backup={stored['id']}")
-        s.wait_served(page="second", notes="edited", picture="uploaded")
+        # A restore keeps the current release's files.
+        s.wait_served(page="third", notes="edited", picture="uploaded")
         found = s.inside("cat /orders/table; busybox stat -c %u:%g /orders/table")
         check(found == ["saved", "70:71"], "the backup has the bytes and their owner", found)
 
