@@ -240,6 +240,15 @@ static void add_deletion(struct cli_folder_plan *p, struct vf_entry e)
     MU_VEC_PUSH(&p->merge.target, e);
 }
 
+/* A running container cannot write to its directory once that is removed, even if a new
+ * one takes its place. Redis would lose what it saves when it stops. */
+static bool is_mounted_directory(const struct cli_folder_plan *p,
+                                 const struct vf_entry *e)
+{
+    return e->kind == VF_DIRECTORY && !is_read_only_folder(p) &&
+           json_object_get(json_object_get(p->folder, "writable"), e->path) != NULL;
+}
+
 /* A checkout may lack a file that nobody has deleted: a fresh clone has no uploads. So
  * where a service may write, only git can tell that a file has left the release. A
  * missing or empty directory deletes nothing. */
@@ -250,7 +259,7 @@ static void add_deletions(struct cli_folder_plan *p)
     for (size_t i = 0, at = 0; p->scan->file_count > 0 && i < p->sent.count; i++) {
         const struct vf_entry *e = &p->sent.v[i];
         if (merge_find_next(&scanned, &at, e->path) != NULL ||
-            cli_scan_skips(p->folder, e->path)) {
+            cli_scan_skips(p->folder, e->path) || is_mounted_directory(p, e)) {
             continue;
         }
         bool is_here = !cli_scan_omits(p->scan, e->path);

@@ -298,6 +298,24 @@ def redis_keeps_the_list_of_its_files():
                 "the key stays, and the tracked files arrive")
 
 
+def a_mounted_directory_outlives_its_last_file():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(web=service("./app:/app"), cache=service("./app/state:/data"))
+        put(r.dir, {"app/index": "1", "app/state/.gitkeep": "", "app/old/page": "1"})
+        r.git("init")
+        r.git("add", "-A")
+        r.up()
+        volume = directory(c, "dir-app")
+        # Like a container's mount, the descriptor does not follow the name to a new directory.
+        held = os.open(volume / "state", os.O_RDONLY)
+        r.git("rm", "-rf", "app/state", "app/old")
+        r.up()
+        os.close(os.open("saved", os.O_CREAT, dir_fd=held))
+        os.close(held)
+        has((texts(volume), (volume / "old").exists()), ({"index": "1", "state/saved": ""}, False), "only the unmounted directory goes")
+
+
 def a_run_sends_its_own_untracked_files():
     with Cluster() as c:
         r = Shop(c)
@@ -368,5 +386,5 @@ if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(files_outside_git_fill_only_a_new_volume, listed_paths_follow_the_release, a_conflict_and_a_hand_edit_can_be_resolved, sqlite_keeps_its_rows,
                  redis_keeps_its_keys, a_rewritten_development_copy_replaces_no_redis_log, redis_keeps_the_list_of_its_files,
-                 a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
+                 a_mounted_directory_outlives_its_last_file, a_run_sends_its_own_untracked_files, services_that_disagree_are_no_success,
                  a_host_without_snapshots_gets_its_files_from_the_cli, a_directory_gets_its_owner)
