@@ -285,7 +285,7 @@ static const char *why_files_stay(const struct cli_folder_plan *p)
         return "Without git, a deploy deletes nothing in a writable directory.";
     }
     return "A deploy deletes no file that may be the service's, or that git has not "
-           "checked out. Delete obsolete ones with 'muster compose exec'.";
+           "checked out.";
 }
 
 static void say_leftovers(const struct cli_folder_plan *p)
