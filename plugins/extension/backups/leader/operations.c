@@ -4,6 +4,7 @@
 #include <muster/notices.h>
 
 #include "apps/moves.h"
+#include "apps/retention.h"
 #include "kit/alloc.h"
 #include "leader/borrowers.h"
 #include "leader/coverage.h"
@@ -215,10 +216,14 @@ static bool has_turn(const struct bk_operation *o)
     return true;
 }
 
+/* An agent reports on its volumes a moment after it has connected. An operation that
+ * began in between would fail. */
 static bool is_away(const struct bk_env *env, const char *agent_id)
 {
     json_auto_t *agents = bk_agents(env, agent_id);
-    return agent_id[0] != '\0' && json_array_size(agents) == 0;
+    struct plug_retention kept;
+    plug_retention_of(env->core, agent_id, "", &kept);
+    return agent_id[0] != '\0' && (json_array_size(agents) == 0 || !kept.is_known);
 }
 
 /* Lend the home that the switch has made, or return NULL. */
