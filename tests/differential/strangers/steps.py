@@ -8,7 +8,8 @@ say _$1 $(ip -4 addr | awk '/inet /{sub("/.*", "", $2); if ($2 != "127.0.0.1") p
 until [ -e /out/_go ]; do sleep 0.2; done
 # A published port is no secret. It also shows that the hosts know all services.
 [ $1 = db ] || until [ "$(timeout 5 wget -qO- %s:8701/name)" = web ]; do sleep 0.2; done
-try() { for host; do for port in 80 81; do [ "$(timeout 4 wget -qO- $host:$port/name 2>/dev/null)" = $to ] && echo $port & done; done | sort -u; }
+# The files set tcp_syn_retries, so the kernel ends an attempt whose packets are dropped. A timer here would also end one that only waits for the processor.
+try() { for host; do for port in 80 81; do [ "$(wget -qO- $host:$port/name 2>/dev/null)" = $to ] && echo $port & done; done | sort -u; }
 for full in $(cat /out/_go); do
   to=${full%%%%.*}
   say $1.$to.name $(try $to $full.muster) &
