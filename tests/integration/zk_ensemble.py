@@ -59,12 +59,19 @@ def masters_name_servers_that_run_alone_until_these_are_joined():
         nodes = stuck.masters + c.masters
         wait(lambda: all(apart(node) == 2 for node in nodes), "each master finds two servers that are apart from its own")
         sentence = Page("own-zookeeper.md").block(FAULT).split(": ")[0]
-        for node, command, code in zip(nodes, [status(node) for node in nodes], (3, 0)):
+
+        def names_all(text):
+            return all(text.count(server) == 1 for server in SERVERS) and "own-zookeeper.md" in text
+
+        def status_names_all(node, code):
+            command = status(node)
             said = command.communicate(timeout=60)[0]
-            line = next(line for line in node.log.read_text().splitlines() if FAULT in line)
-            check(command.returncode == code and sentence in said, "the status names the fault, with a leader and without", command.returncode, said)
-            for text in said, line:
-                check(all(text.count(server) == 1 for server in SERVERS) and "own-zookeeper.md" in text, "the servers and the page are named", text)
+            check(command.returncode == code, "the exit status tells whether a master leads", command.returncode, said)
+            return sentence in said and names_all(said)
+        # A verdict leaves out a server that was too slow in its round, so an earlier or later one may name fewer.
+        for node, code in zip(nodes, (3, 0)):
+            check(any(FAULT in line and names_all(line) for line in node.log.read_text().splitlines()), "the log names the servers and the page")
+            wait(lambda: status_names_all(node, code), "the status names the fault, the servers and the page, with a leader and without")
         stuck.masters[0].stop()
 
         for n in zk.numbers():
