@@ -5,6 +5,7 @@
 
 #include "apps/applying/guards.h"
 #include "base/alloc.h"
+#include "cli/apply/replaced.h"
 #include "cli/apply/unguarded.h"
 #include "cli/command.h"
 #include "cli/exit_status.h"
@@ -14,7 +15,6 @@
 #include "cli/output/service_name.h"
 #include "cli/session.h"
 #include "cli/translate/stores.h"
-#include "cli/volumes/imports.h"
 #include "os/beyond_posix.h"
 
 /* A second container holds the volume, so the files are those after a clean stop. */
@@ -122,11 +122,15 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     if (cli_is(hazard, "kind", "replacedBindMount")) {
         cli_error(s,
                   "Nothing is changed, because a service would start without its data.");
-        cli_hint(s, "%s",
-                 stack->one_off != NULL
-                     ? "Run 'muster compose up' first."
-                     : "To give the new path the data of the old one, add "
-                       "--keep-mount-data. To start empty, add --allow-data-loss.");
+        const char *advice = json_string_value(json_object_get(hazard, "advice"));
+        if (stack->one_off != NULL) {
+            cli_hint(s, "Run 'muster compose up' first.");
+        } else {
+            cli_hint(s, "%s To start empty, add --allow-data-loss.",
+                     advice != NULL ? advice
+                                    : "To give the new path the data of the old one, add "
+                                      "--keep-mount-data.");
+        }
         return CLI_FAILED;
     }
     if (cli_is(hazard, "kind", "needsDocker")) {
@@ -146,43 +150,6 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     return CLI_FAILED;
 }
 
-/* A volume that cannot be read counts as having data. */
-static bool
-has_service_data(struct cli_session *s, const json_t *rows, const char *volume)
-{
-    size_t i;
-    const json_t *row;
-    bool has = false;
-    json_array_foreach (rows, i, row) {
-        if (!has && cli_is_volume(row, cli_text(row, "app"), volume)) {
-            struct cli_import m = {
-                .volume = {.s = s, .volume = row, .is_optional = true}};
-            has = cli_import_find_data(&m, &has) != CLI_DONE || has;
-            cli_import_release(&m);
-        }
-    }
-    return has;
-}
-
-static void
-find_replaced_data(struct cli_session *s, const struct cli_stack *stack, json_t *hazards)
-{
-    const char *volume;
-    const json_t *path;
-    json_object_foreach (stack->replaced_paths, volume, path) {
-        if (has_service_data(s, stack->cluster.volumes, volume)) {
-            json_t *text = json_sprintf(
-                "%s would get the new directory %s at %s, without the files that "
-                "services have written to %s.",
-                cli_text(path, "service"), cli_text(path, "after"),
-                cli_text(path, "target"), cli_text(path, "before"));
-            (void)json_array_append_new(
-                hazards, json_pack("{ss sb so}", "kind", "replacedBindMount",
-                                   "needsForce", true, "message", text));
-        }
-    }
-}
-
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff,
@@ -196,7 +163,7 @@ int cli_losses_check(struct cli_session *s,
         return status;
     }
     if (cli_find(hazards, "kind", "replacedBindMount") == NULL) {
-        find_replaced_data(s, stack, hazards);
+        cli_replaced_find(s, stack, hazards);
     }
     (void)json_array_extend(hazards, json_object_get(job_diff, "hazards"));
     size_t i;

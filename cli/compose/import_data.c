@@ -22,6 +22,7 @@
 #include "cli/volumes/imports.h"
 #include "cli/volumes/selection.h"
 #include "cli/volumes/titles.h"
+#include "cli/volumes/written.h"
 #include "kit/texts.h"
 #include "os/beyond_posix.h"
 
@@ -430,8 +431,9 @@ static int prepare_project(struct data_import *d)
 static int check_target(struct data_import *d, struct cli_import *m)
 {
     struct cli_session *s = d->v->s;
-    bool has_data = false;
-    int status = cli_import_find_data(m, &has_data);
+    json_auto_t *written = json_object();
+    int status = cli_written_find(&m->volume, "", NULL, written);
+    bool has_data = json_object_size(written) > 0;
     const char *not_kept = cli_text(m->volume.volume, "notKept");
     if (m->volume.is_in_use) {
         cli_hint(s, "Run 'muster compose stop' first.");

@@ -57,7 +57,9 @@ static void read_stored_kinds(struct path_plan *p)
 
 /* ---- finding the paths ---- */
 
-/* A path that takes over a volume keeps the kinds of the paths in it. */
+/* A path that takes over a volume keeps the kinds of the paths in it. Their former keys
+ * are forgotten, or a path in or around them would share the volume with its new owner.
+ */
 static void follow_moves(struct path_plan *p)
 {
     for (struct cmp_app *a = p->all->v; a < p->all->v + p->all->count; a++) {
@@ -71,10 +73,19 @@ static void follow_moves(struct path_plan *p)
     }
     cmp_moved_paths_find(p->all, &p->moved);
     json_auto_t *kinds = json_copy(p->stored), *texts = json_copy(p->texts);
+    const char *key;
+    json_t *kind;
     CMP_EACH(move, p->moved.former)
     {
-        const char *key;
-        json_t *kind;
+        json_object_foreach (kinds, key, kind) {
+            if (cmp_lies_in(key, move->text) &&
+                cmp_member(p->moved.mounted, key) == NULL) {
+                (void)json_object_del(p->stored, key);
+            }
+        }
+    }
+    CMP_EACH(move, p->moved.former)
+    {
         json_object_foreach (kinds, key, kind) {
             if (cmp_lies_in(key, move->text)) {
                 const char *moved = mu_arena_printf(&p->r->arena, "%s%s", move->key,

@@ -19,62 +19,6 @@
 enum { HASHED_FILES_MAX = 256, HASHED_BYTES_MAX = 256 << 20 };
 enum { REPLACE_TRIES = 300, REPLACE_PAUSE_MS = 200 };
 
-/* ---- the present content ---- */
-
-static int
-read_sent_files(struct cli_end *e, struct mu_buf *bytes, struct cli_entries *out)
-{
-    struct vf_entry order = {.kind = VF_STAT, .path = CLI_SENT, .size = 1};
-    bool has_more = cli_end_ask(e, &order, out) == CLI_DONE && out->v->kind == VF_FILE;
-    for (order.kind = VF_READ; has_more; order.offset += VF_PIECE_BYTES) {
-        out->count = 0;
-        has_more = cli_end_ask(e, &order, out) == CLI_DONE && out->v->len > 0 &&
-                   mu_buf_append(bytes, out->v->data, out->v->len) == 0;
-    }
-    out->count = 0;
-    const char *at = mu_buf_str(bytes);
-    for (struct vf_entry one; vf_decode(&at, mu_buf_str(bytes) + bytes->len, &one);) {
-        MU_VEC_PUSH(out, one);
-    }
-    cli_entries_sort(out);
-    return e->status;
-}
-
-int cli_import_find_data(struct cli_import *m, bool *out_has_data)
-{
-    MU_AUTO_BUF(record, VF_ANSWER_MAX);
-    struct cli_entries sent = {0}, all = {0}, hashed = {0};
-    struct cli_end *e = &m->volume;
-    bool has_data = false;
-    (void)read_sent_files(e, &record, &sent); /* e->status keeps a failure */
-    (void)cli_end_list(e, "", &all);
-    for (size_t i = 0; i < all.count && !has_data; i++) {
-        const char *path = all.v[i].path;
-        if (all.v[i].kind == VF_DIRECTORY) {
-            (void)cli_end_list(e, path, &all);
-        } else if (all.v[i].size > 0) {
-            has_data = cli_entries_find(&sent, path) == NULL;
-        }
-    }
-    for (size_t i = 0; i < all.count && !has_data; i++) {
-        if (all.v[i].kind != VF_DIRECTORY && all.v[i].size > 0) {
-            cli_end_queue(e, &(struct vf_entry){.kind = VF_STAT, .path = all.v[i].path});
-        }
-        if (e->order_count == HASHED_FILES_MAX || i + 1 == all.count) {
-            (void)cli_end_collect(e, &hashed);
-        }
-    }
-    for (size_t i = 0; i < hashed.count && !has_data; i++) {
-        const struct vf_entry *known = cli_entries_find(&sent, hashed.v[i].path);
-        has_data = known == NULL || strcmp(known->hash, hashed.v[i].hash) != 0;
-    }
-    *out_has_data = has_data;
-    MU_VEC_RELEASE(&sent);
-    MU_VEC_RELEASE(&all);
-    MU_VEC_RELEASE(&hashed);
-    return e->status;
-}
-
 /* ---- the sources ---- */
 
 /* The path in the volume of a path of the source's end. The end owns the result. */

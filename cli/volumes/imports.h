@@ -37,8 +37,6 @@ struct cli_import {
     int64_t sent_bytes;
 };
 
-/* Whether the volume has a file that no deploy has sent in this version. */
-int cli_import_find_data(struct cli_import *m, bool *out_has_data);
 /* List the files of the sources, and what git has committed there. */
 int cli_import_list(struct cli_import *m);
 /* Upload the files, and compare their hashes with those that the sources have then. */

@@ -287,6 +287,52 @@ def a_rename_is_guarded_when_the_target_changes_too():
         p.shell("db", "test -e /config/upload -a -e /config/rule")
 
 
+def a_target_keeps_its_data_when_the_code_moves():
+    with Project("nested", "deployer") as p:
+        up = "compose -p @ up --wait"
+
+        def write(*mounts, **others):
+            p.write({"web": {"volumes": [*mounts, "./conf:/conf:ro"]}, **{name: {"volumes": [mount]} for name, mount in others.items()}})
+            call("sh", "-ec", "git add -A; git -c user.name=a -c user.email=a@example.org commit -qm change --allow-empty", cwd=p.dir)
+
+        def move_code(old, new):
+            (p.dir / new).mkdir(exist_ok=True)
+            (p.dir / old / "main").rename(p.dir / new / "main")
+        call("git", "init", "-q", str(p.dir))
+        (p.dir / ".gitignore").write_text("data/\nqueue/\n")
+        (p.dir / "main").write_text("code")
+        (p.dir / "conf").write_text("settings")
+        write(".:/app")
+        p.do(up)
+        p.shell("web", "mkdir /app/data")
+        p.shell("web", "cp /app/main /app/data/order")
+        for old, new in (".", "./src"), ("./src", "./src/app"), ("./src/app", "./src"):
+            move_code(old, new)
+            write(f"{new}:/app")
+            p.refuses(f"written to {old}: data.", [(up, None)], flag="--keep-mount-data.*--allow-data-loss")
+            for flag in "--keep-mount-data", "":
+                p.do(f"{up} {flag}")
+                p.shell("web", "test -s /app/data/order -a -s /app/main")
+        move_code("./src", ".")
+        write(".:/app")
+        p.do(up)  # this path has created the volume
+        p.shell("web", "test -s /app/data/order -a -s /app/main")
+
+        write(".:/app", cache="./queue:/queue")
+        p.do(up)
+        p.shell("cache", "cp /etc/passwd /queue/job")
+        write(".:/app", cache="./spool:/queue")
+        p.refuses("written to ./queue: job.", [(up, None)], flag="leave the path as ./queue,.*--allow-data-loss")
+        move_code(".", "app")
+        write("./app:/app", cache="./queue:/queue")
+        p.refuses("written to .: data.", [(up, None)], flag="such as ./NAME:/app/NAME .*--allow-data-loss")
+        p.refuses("./queue stays in that directory", [(f"{up} --keep-mount-data", None)], flag="without --keep-mount-data")
+        write("./app:/app", "./data:/app/data", cache="./queue:/queue")
+        p.do(up)
+        p.shell("web", "test -s /app/data/order -a -s /app/main")
+        p.shell("cache", "test -s /queue/job")
+
+
 def the_bridge_form_does_not_drop_a_volume():
     for who in USERS:
         with Project("form", who) as p:
@@ -317,7 +363,7 @@ if __name__ == "__main__":
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
                 cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_a_flag, a_second_replica_does_not_split_the_data, a_relative_path_keeps_its_data,
-                             a_path_is_guarded_when_more_changes, a_rename_is_guarded_when_the_target_changes_too,
+                             a_path_is_guarded_when_more_changes, a_rename_is_guarded_when_the_target_changes_too, a_target_keeps_its_data_when_the_code_moves,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

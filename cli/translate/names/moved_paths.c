@@ -2,6 +2,7 @@
 #include "cli/translate/names/moved_paths.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "apps/compose/conventions.h"
 #include "apps/image_repository.h"
@@ -159,6 +160,22 @@ claim_by_key(const struct move_search *s, const json_t *app, const json_t *mount
     claim_volume(s, cli_text(mount, "source"), mount);
 }
 
+/* The file may return to the path that has created the volume, as after `git revert`. */
+static void
+claim_returned(const struct move_search *s, const json_t *app, const json_t *mount)
+{
+    (void)app;
+    const char *volume = cli_text(mount, "volume");
+    CMP_EACH(path, s->moved->mounted)
+    {
+        if (cli_is(
+                mount, "volume",
+                first_name_of(s->all->r, path->key, cli_volume_has_one_file(volume)))) {
+            claim_volume(s, path->key, mount);
+        }
+    }
+}
+
 /* A single file lies in its volume under its own name, so that name must stay. */
 static bool has_whole_volume(const json_t *app, const json_t *mount, const char *key)
 {
@@ -271,6 +288,44 @@ is_renamed_to(const struct cmp_apps *all, const json_t *app, const struct cmp_ap
                                          cmp_text(a->service, "image", ""));
 }
 
+/* A read-only file is a copy, even if it lies in a directory with a volume. */
+static bool is_copied_file(struct cmp_apps *all, const struct cmp_node *entry)
+{
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    const struct cmp_world *w = all->r->world;
+    const char *local = cmp_path(all->r, all->folder, cmp_text(entry, "path_key", ""));
+    return cmp_is(entry, "read_only", "true") && S_ISREG(w->find(w->arg, local, &real));
+}
+
+/* A path of the file that needs the stored volume, and does not lie in `key`. Or NULL. */
+static const char *
+find_sharer(const struct move_search *s, const json_t *mount, const char *key)
+{
+    for (const struct cmp_app *a = s->all->v; a < s->all->v + s->all->count; a++) {
+        CMP_EACH(entry, cmp_get(a->service, "volumes"))
+        {
+            const char *other = cmp_text(entry, "path_key", "");
+            if (cmp_lies_in(other, cli_text(mount, "source")) &&
+                !cmp_lies_in(other, key) &&
+                cmp_member(s->moved->volumes, other) == NULL &&
+                !is_copied_file(s->all, entry)) {
+                return other;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Is the key that of the part of a volume that the stored mount shows? */
+static bool is_stored_part(const json_t *app, const json_t *mount, const char *key)
+{
+    const char *source = cli_text(mount, "source"), *volume = cli_text(mount, "volume");
+    const char *path =
+        cli_text(cmp_stored_volume(app, cli_text(mount, "target")), "hostPath");
+    return cmp_lies_in(key, source) && cmp_lies_in(path, volume) &&
+           strcmp(key + strlen(source), path + strlen(volume)) == 0;
+}
+
 static void
 claim_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
 {
@@ -281,7 +336,7 @@ claim_replaced(const struct move_search *s, const json_t *app, const json_t *mou
         const struct cmp_node *entry =
             is_same ? find_replacement(s, a, mount, &choices) : NULL;
         const char *key = cmp_text(entry, "path_key", "");
-        if (entry == NULL) {
+        if (entry == NULL || is_stored_part(app, mount, key)) {
             continue;
         }
         bool has_target =
@@ -292,6 +347,12 @@ claim_replaced(const struct move_search *s, const json_t *app, const json_t *mou
                       "First deploy that path with the target %s, and then change the "
                       "target.",
                       cli_text(mount, "source"), cli_text(mount, "target"));
+        } else if (has_whole_volume(app, mount, key) &&
+                   find_sharer(s, mount, key) != NULL) {
+            cmp_error(all->r, entry,
+                      "%s cannot get the data of %s, because %s stays in that directory. "
+                      "Deploy without --keep-mount-data to see the other ways.",
+                      key, cli_text(mount, "source"), find_sharer(s, mount, key));
         } else if (has_whole_volume(app, mount, key)) {
             claim_volume(s, key, mount);
         } else {
@@ -396,6 +457,7 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
     each_stored_path(&s, claim_unmoved);
     each_stored_path(&s, claim_moved);
     each_stored_path(&s, claim_by_key);
+    each_stored_path(&s, claim_returned);
     /* A path at the same target has the first claim. */
     if (all->keeps_mount_data) {
         each_stored_path(&s, claim_replaced);

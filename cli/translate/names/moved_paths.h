@@ -4,6 +4,7 @@
  * which path has it now. A path takes over the volume of another one
  *
  * - if both are the same directory of the repository, because the Compose file has moved;
+ * - if it has created the volume, and the file no longer has the other one;
  * - with --keep-mount-data, if it replaces the other one: at the same target, or as the
  *   only new path of a service that drops only the other one. The service may have been
  *   removed in between, or be renamed at the same time.

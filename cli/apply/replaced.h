@@ -1,0 +1,20 @@
+/* Finds the services that a release would start without their data, because another
+ * relative path takes the place of the one to which they have written.
+ *
+ * The leader compares only volumes, and only those without project files. It cannot see
+ * that a service has written beside such files, or that a target moves to another
+ * directory of the same volume, as from ".:/app" to "./app:/app". */
+#ifndef MU_CLI_APPLY_REPLACED_H
+#define MU_CLI_APPLY_REPLACED_H
+
+#include "cli/translate/stack.h"
+
+struct cli_session;
+
+/* Append hazards of the kind `replacedBindMount`. One that --keep-mount-data does not
+ * resolve has the text `advice`. */
+void cli_replaced_find(struct cli_session *s,
+                       const struct cli_stack *stack,
+                       json_t *hazards);
+
+#endif
