@@ -289,7 +289,7 @@ static int find(struct cli_session *s, bool by_app, json_t **out)
     if (status != CLI_DONE) {
         json_decref(found);
     } else if (json_array_size(found) == 0) {
-        cli_error(s, "There is no volume '%s'%s.", word,
+        cli_error(s, "There is no volume %s'%s'%s.", by_app ? "" : "with the id ", word,
                   by_app ? ", and no kept volume of such an app" : "");
         cli_hint(s, "'muster volume list' shows all volumes.%s",
                  by_app ? " Deploy a deleted project before you restore it."

@@ -23,6 +23,7 @@
 #include "cli/projects/previews.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
+#include "cli/volumes/titles.h"
 #include "system/clock.h"
 
 enum { RELEASE_TEXT_MAX = 1024 * 1024, SUBJECT_SHOWN_BYTES = 72 };
@@ -307,8 +308,9 @@ static void say_project_parts(struct cli_session *s, const json_t *project)
                 has_project_flag(row, "paused") ? " (paused)" : "");
     }
     json_array_foreach (json_object_get(project, "volumes"), i, row) {
-        cli_say(s, "%-10s %s of %s, on %s", i == 0 ? "Volumes" : "",
-                cli_text(row, "path"), cli_text(row, "app"), cli_text(row, "host"));
+        mu_auto_free char *scope = cli_volume_scope(row);
+        cli_say(s, "%-10s %s of %s, on %s", i == 0 ? "Volumes" : "", cli_volume_name(row),
+                scope, cli_text(row, "host"));
     }
     say_project_secrets(s, json_object_get(project, "secrets"));
     cli_say_titled(s, "Images", json_object_get(project, "images"));

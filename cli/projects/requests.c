@@ -202,11 +202,8 @@ static char *object_of_step(const struct cli_session *s, const json_t *step)
     if (json_object_get(step, "bindMount") != NULL && cli_uses_compose_terms(s)) {
         return mu_xasprintf("volume of %s", cli_text(step, "bindMount"));
     }
-    /* The id of a volume's step is "NAME of APP". Its owner may be a holder, which the
-     * user does not know. */
-    const char *owner = strstr(id, " of /");
-    if (cli_is(step, "kind", "volume") && owner != NULL && cli_uses_compose_terms(s)) {
-        return mu_xasprintf("volume %.*s", (int)(owner - id), id);
+    if (json_object_get(step, "name") != NULL && cli_uses_compose_terms(s)) {
+        return mu_xasprintf("volume %s", cli_text(step, "name"));
     }
     bool has_id = cli_is(step, "kind", "app") || cli_is(step, "kind", "job");
     return mu_xasprintf("%s %s", cli_text(step, "kind"),

@@ -383,8 +383,8 @@ static void mount_path(struct path_plan *p,
                cmp_stored_volume(cmp_stored(p->all, a), at.target) != NULL) {
         cmp_warn(p->r, entry,
                  "%s becomes a copy of '%s'. If the service has changed it, that version "
-                 "stays in the volume %s.",
-                 at.target, path->key, cmp_path_volume(p, path->key, true));
+                 "stays in its volume, which 'muster volume list' shows.",
+                 at.target, path->key);
     }
 }
 

@@ -256,8 +256,8 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     if (y.remote.is_forbidden && out_differ != NULL) {
         cli_hint(y.s,
                  "The files of %s are those of the last release. You may not compare "
-                 "them with the volume %s.",
-                 y.scan->end.folder, cli_text(y.folder, "volume"));
+                 "them with their volume.",
+                 y.scan->end.folder);
     }
     status = y.remote.is_forbidden ? CLI_DONE : status;
     cli_folder_plan_release(&y.plan);
@@ -293,8 +293,7 @@ static int sync_folder(struct folder_sync y,
     } else if (!is_found && out_differ != NULL) {
         status = sync_volume(y, NULL, out_differ);
     } else if (has_files && !is_found) {
-        cli_error(s, "%s has no volume '%s' yet for the files of %s.",
-                  cli_text(folder, "app"), cli_text(folder, "volume"),
+        cli_error(s, "There is no volume for the files of %s yet.",
                   cli_text(folder, "source"));
         status = CLI_FAILED;
     }

@@ -51,7 +51,7 @@ def a_writable_text_gets_a_volume_if_it_can():
         check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "not a volume option" not in p.said, "replicas on several hosts get a copy", p.sent, p.said)
         p.release(a=["./text:/text"])
         check(p.place("a", "/text") and "upgradeStrategy" not in p.apps["a"], "a writable text leaves releases without a gap", p.apps)
-        check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
+        check("stays in its volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
 
 
 def a_correction_runs_no_one_off_service():

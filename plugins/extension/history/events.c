@@ -6,6 +6,8 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_of_task.h"
+#include "apps/compose/volumes.h"
+#include "apps/compose/wording.h"
 #include "apps/local_volume.h"
 #include "apps/project_secrets.h"
 #include "definitions/changes/hiding.h"
@@ -161,7 +163,16 @@ void hst_on_agent(void *arg, const char *agent_id)
 
 /* ---- requests ---- */
 
-enum subject { OF_CLUSTER, OF_APP, OF_AGENT, OF_TASK, OF_TASKS, OF_DATA, HAS_DRY_RUN };
+enum subject {
+    OF_CLUSTER,
+    OF_APP,
+    OF_AGENT,
+    OF_TASK,
+    OF_TASKS,
+    OF_DATA,
+    OF_VOLUME,
+    HAS_DRY_RUN
+};
 
 static const char the_secret[] = "The secret ";
 
@@ -219,10 +230,10 @@ static const struct wording {
     {"POST", "/muster/volumes/*/restore", "The kept volume ", " was restored",
      OF_CLUSTER},
     {"POST", "/muster/volumes/*/files", "Files of the volume ", " were read or written",
-     OF_CLUSTER},
+     OF_VOLUME},
     {"POST", "/muster/volumes/*/replace", "The content of the volume ", " was replaced",
-     OF_CLUSTER},
-    {"DELETE", "/muster/volumes/*", "The volume ", " was destroyed", OF_CLUSTER},
+     OF_VOLUME},
+    {"DELETE", "/muster/volumes/*", "The volume ", " was destroyed", OF_VOLUME},
     {"DELETE", "/muster/orphans/*", "The orphan ", " was deleted", OF_CLUSTER},
     {"PUT", "/muster/https", "HTTPS", " was enabled", OF_CLUSTER},
     {"DELETE", "/muster/https", "HTTPS", " was disabled", OF_CLUSTER},
@@ -274,6 +285,40 @@ static bool has_flag(const struct mu_http_request *r, const char *name)
            (len > 0 && (strcasecmp(value, "true") == 0 || strcmp(value, "1") == 0));
 }
 
+/* The caller frees `title`. It stays NULL unless the subject is of a Compose project. */
+struct naming {
+    struct hst *h;
+    const char *volume_id; /* NULL: the subject is an app */
+    const char *path;      /* of that volume */
+    char *title;
+};
+
+static void name_by_app(void *arg, const void *row)
+{
+    struct naming *n = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    int len = plug_project_len(app) - 1;
+    if (len > 0 && n->volume_id != NULL) {
+        mu_auto_free char *name = plug_volume_name(app, n->path);
+        n->title = plug_format("%.*s:%s", len, app->id + 1, name);
+    } else if (len > 0 && app->holds_only) {
+        n->title =
+            plug_format("the shared volumes of the project %.*s", len, app->id + 1);
+    }
+}
+
+static void name_by_home(void *arg, const void *row)
+{
+    struct naming *n = arg;
+    const struct mu_home_row *home = row;
+    for (size_t i = 0; i < home->volume_count && n->title == NULL; i++) {
+        if (strcmp(home->volumes[i].persistence_id, n->volume_id) == 0) {
+            n->path = home->volumes[i].container_path;
+            (void)n->h->core->query(n->h->core, MU_Q_APPS, home->app_id, name_by_app, n);
+        }
+    }
+}
+
 static void record_worded(struct hst *h,
                           const struct mu_http_request *r,
                           const struct wording *w,
@@ -291,8 +336,13 @@ static void record_worded(struct hst *h,
         return;
     }
     mu_auto_free char *id = plug_format("/%s", name + strspn(name, "/"));
+    struct naming naming = {.h = h};
     if (w->subject == OF_APP) {
         name = e.app = id;
+        (void)h->core->query(h->core, MU_Q_APPS, id, name_by_app, &naming);
+    } else if (w->subject == OF_VOLUME) {
+        naming.volume_id = name;
+        (void)h->core->query(h->core, MU_Q_HOMES, MU_HOMES_ALL, name_by_home, &naming);
     } else if (w->subject == OF_AGENT && hst_host_of(h, name) != NULL) {
         name = e.host = hst_host_of(h, name);
     } else if (w->subject == OF_TASK && plug_app_of_task(name, &app)) {
@@ -301,8 +351,10 @@ static void record_worded(struct hst *h,
             h->host->may(h->host, e.user, MU_ACTION_CHANGE_APPS, app.s) ? app.s : NULL;
         name = plug_task_name(name, &task);
     }
-    hst_record(&h->worker, &e, "%s%s%s%s.", w->before, name, w->after,
+    hst_record(&h->worker, &e, "%s%s%s%s.", w->before,
+               naming.title != NULL ? naming.title : name, w->after,
                has_flag(r, "wipe") ? ", with wipe" : "");
+    free(naming.title);
 }
 
 /* Only the body says what happens to the volumes of which app. Returns false if this

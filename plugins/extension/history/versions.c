@@ -190,6 +190,10 @@ static bool record_versions(struct hst *h, const char *id, bool is_live)
     while (i > 0 && (mark == first_mark || h->host->has_time(h->host))) {
         const struct version *v = &all.v[--i];
         int64_t own = 2 * v->app->version_ms;
+        /* The user has not chosen this app, and the project's release has an entry. */
+        if (v->app->holds_only && plug_has_project(v->app)) {
+            continue;
+        }
         if (own > mark) {
             record_change(h, v, i + 1 < all.count ? v + 1 : NULL);
             mark = own;

@@ -6,6 +6,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
+#include "apps/compose/volumes.h"
 #include "apps/compose/wording.h"
 #include "apps/project_secrets.h"
 #include "codec_fields.h"
@@ -438,15 +439,25 @@ static json_t *table_value(const struct prj *p, const struct answering *a)
     return names;
 }
 
+struct volume_values {
+    const struct mu_app *app;
+    json_t *list;
+};
+
 static void add_volume_values(void *arg, const void *row)
 {
+    const struct volume_values *values = arg;
     const struct mu_home_row *h = row;
     for (size_t i = 0; i < h->volume_count; i++) {
-        json_array_append_new(arg, json_pack("{s:o, s:s, s:o, s:o*}", "id",
-                                             plug_string(h->volumes[i].persistence_id),
-                                             "app", h->app_id, "path",
-                                             plug_string(h->volumes[i].container_path),
-                                             "host", optional_text(h->host)));
+        const char *path = h->volumes[i].container_path;
+        mu_auto_free char *name = plug_volume_name(values->app, path);
+        json_array_append_new(
+            values->list,
+            json_pack("{s:o, s:s, s:o, s:o, s:o*, s:o*}", "id",
+                      plug_string(h->volumes[i].persistence_id), "app", h->app_id, "path",
+                      plug_string(path), "name", plug_string(name), "onlyVolumes",
+                      plug_only_owns_volumes(values->app) ? json_true() : NULL, "host",
+                      optional_text(h->host)));
     }
 }
 
@@ -552,7 +563,8 @@ json_t *prj_project_answer(const struct prj *p,
         if (app != NULL) {
             prj_tally_app(&t, app->now, app->running);
             json_array_append_new(apps, app_value(j, app));
-            (void)plug_view(v, MU_Q_HOMES, m->id, add_volume_values, volumes);
+            (void)plug_view(v, MU_Q_HOMES, m->id, add_volume_values,
+                            &(struct volume_values){app->now, volumes});
         } else {
             t.jobs++;
             json_t *job = json_pack("{s:s, s:b}", "id", m->id, "paused", m->is_stopped);
@@ -668,6 +680,9 @@ json_t *prj_plan_answer(const struct prj_project *j,
         json_object_set_new(
             step, "bindMount",
             optional_text(mu_pairs_get(&plan->bind_mounts, removed->value)));
+        json_object_set_new(
+            step, "name",
+            optional_text(mu_pairs_get(&plan->written_names, removed->value)));
         json_array_append_new(steps, step);
     }
     for (size_t i = 0; i < plan->kept.count; i++) {

@@ -2,6 +2,7 @@
 #include "plan.h"
 
 #include "apps/applying/guards.h"
+#include "apps/compose/volumes.h"
 #include "apps/compose/wording.h"
 #include "kit/texts.h"
 
@@ -124,6 +125,7 @@ void prj_plan_release(struct prj_plan *plan)
     mu_strings_release(&plan->ahead);
     mu_pairs_release(&plan->removed);
     mu_pairs_release(&plan->bind_mounts);
+    mu_pairs_release(&plan->written_names);
     mu_pairs_release(&plan->dropped);
     mu_strings_release(&plan->warnings);
     *plan = (struct prj_plan){0};
@@ -267,4 +269,18 @@ int prj_plan_switch(const struct prj_project *j,
         }
     }
     return prj_check_named_services(j, named, err);
+}
+
+void prj_plan_remove_volume(struct prj_plan *plan,
+                            const char *app_id,
+                            const struct mu_app *app,
+                            const char *volume)
+{
+    mu_auto_free char *name = mu_xasprintf("%s of %s", volume, app_id);
+    mu_auto_free char *written = plug_volume_name(app, volume);
+    mu_pairs_add(&plan->removed, "volume", name);
+    mu_pairs_add(&plan->written_names, name, written);
+    if (app != NULL && plug_volume_path(app, volume) != NULL) {
+        mu_pairs_add(&plan->bind_mounts, name, written);
+    }
 }

@@ -62,6 +62,7 @@ struct prj_plan { /* zeroed: empty */
     struct mu_strings ahead;           /* the apps that it leaves alone for their data */
     struct mu_pairs removed;           /* "secret", "volume" or "image" -> its name */
     struct mu_pairs bind_mounts;       /* a name in `removed` -> its path in the file */
+    struct mu_pairs written_names;     /* a name in `removed` -> plug_volume_name() */
     struct mu_pairs dropped;           /* as in the book */
     MU_VEC(struct prj_kept) kept;
     struct mu_strings warnings;
@@ -106,6 +107,11 @@ void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app);
 void prj_copy_disk(struct mu_app *app, const struct mu_persistent_volume *from);
 /* This takes `text`, and names each thing once. */
 void prj_plan_keep(struct prj_plan *plan, const char *kind, const char *name, char *text);
+/* `app` is the definition of `app_id`, or NULL. */
+void prj_plan_remove_volume(struct prj_plan *plan,
+                            const char *app_id,
+                            const struct mu_app *app,
+                            const char *volume);
 /* This takes `text`. */
 void prj_plan_warn(struct prj_plan *plan, char *text);
 const struct prj_app_step *prj_plan_step_of(const struct prj_plan *plan, const char *id);

@@ -207,16 +207,11 @@ static void name_home(void *arg, const void *row)
                 .kind == MU_COMPOSE_PIN) {
             continue;
         }
-        mu_auto_free char *name =
-            mu_xasprintf("%s of %s", volume->container_path, h->app_id);
-        mu_pairs_add(&r->plan->removed, "volume", name);
-        const char *bind_mount = bind_mount_of(r->j, h, volume);
-        if (bind_mount != NULL) {
-            mu_pairs_add(&r->plan->bind_mounts, name, bind_mount);
-        }
+        const struct prj_app *owner = prj_survey_app(&r->j->survey, h->app_id);
+        prj_plan_remove_volume(r->plan, h->app_id, owner != NULL ? owner->now : NULL,
+                               volume->container_path);
         /* Docker Compose never removes such a path, so its users do not expect this. */
-        const char *path = written_path_of(prj_survey_app(&r->j->survey, h->app_id),
-                                           volume->container_path);
+        const char *path = written_path_of(owner, volume->container_path);
         if (path != NULL) {
             prj_plan_warn(r->plan,
                           mu_xasprintf("What the services have written to %s goes with "

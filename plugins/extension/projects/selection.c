@@ -256,9 +256,7 @@ static void plan_owner(struct division *d)
     }
     prj_name_foreign_data(d->s->j, d->app, plan);
     for (size_t i = 0; i < d->deleted.count; i++) {
-        mu_auto_free char *name =
-            mu_xasprintf("%s of %s", d->deleted.v[i].value, d->app->id);
-        mu_pairs_add(&plan->removed, "volume", name);
+        prj_plan_remove_volume(plan, d->app->id, d->app, d->deleted.v[i].value);
         mu_pairs_add(&plan->dropped, d->deleted.v[i].key, d->app->id);
     }
     const struct mu_core *core = d->s->p->from.core;

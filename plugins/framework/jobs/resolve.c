@@ -8,6 +8,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_secrets.h"
+#include "apps/compose/volumes.h"
 #include "apps/home_keys.h"
 #include "apps/job_view.h"
 #include "apps/secret_names.h"
@@ -278,9 +279,10 @@ static bool find_borrowed(struct resolution *r)
             : r->are_apart ? "is on another host than the run's other volumes"
                            : NULL;
         if (why != NULL) {
+            mu_auto_free char *name = plug_volume_name(task, r->borrow.volume);
             r->out->waits_for =
-                mu_xasprintf("The run waits for the volume '%s' of %s, which %s.",
-                             r->borrow.volume, r->borrow.lender, why);
+                mu_xasprintf("The run waits for the volume '%s' of %s, which %s.", name,
+                             r->borrow.lender, why);
         }
     }
     return r->out->waits_for == NULL;

@@ -366,9 +366,13 @@ static bool put_tie(const struct scheduler *s,
         return false;
     }
     const char *refusal = needs_refusal(&a->launch);
-    (void)mu_buf_printf(out,
-                        "the app must be on %s, which has the volumes of %s: ", h->host,
-                        plug_name_beside(def, h->app_id));
+    if (plug_is_in_project_of(def, h->app_id)) {
+        (void)mu_buf_printf(out,
+                            "the app must be on %s, which has its volumes: ", h->host);
+    } else {
+        (void)mu_buf_printf(out, "the app must be on %s, which has the volumes of %s: ",
+                            h->host, h->app_id);
+    }
     if (!holdups_put_drain(s, h->agent_id.s, now_ms, "", out)) {
         (void)mu_buf_puts(out, refusal[0] != '\0'
                                    ? refusal

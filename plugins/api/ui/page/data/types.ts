@@ -1706,6 +1706,7 @@ export interface Step {
   action: string; // What happens to the object.
   version?: string; // In a release: the timestamp of the app version that it created.
   holder?: boolean; // The app is no service, and only owns shared volumes.
+  name?: string; // For a volume: its key, path or target in the Compose file, or else its `containerPath`.
   bindMount?: string; // For a volume: the relative path in the Compose file whose files it holds.
   retired?: boolean; // In a release: the update has removed the service, and kept its volumes.
   changes?: Change[]; // Differences in its definition.
@@ -1828,6 +1829,8 @@ export interface ProjectPage {
     id: string; // Volume ID.
     app: string; // App ID.
     path: string; // The volume's `containerPath`.
+    name?: string; // Its key, path or target in the Compose file, or else `path`.
+    onlyVolumes?: boolean; // The app is no service, and only owns volumes.
     host?: string; // Host name.
   }[]; // The project's volumes.
   secrets: {

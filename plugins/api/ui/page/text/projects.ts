@@ -67,8 +67,9 @@ export const differencesOf = ({ keys, service, changes = [] }: Step): Difference
 
 const VERBS: Record<string, string> = { create: "Adds", update: "Changes", restart: "Restarts", delete: "Deletes", remove: "Removes", stop: "Stops", start: "Starts", pause: "Pauses", resume: "Resumes" };
 
-function thingOf(project: string, { kind, id, bindMount }: Step): string {
+function thingOf(project: string, { kind, id, name, bindMount }: Step): string {
   if (bindMount !== undefined) return `the volume of ${bindMount}`;
+  if (name !== undefined) return `the volume ${name}`;
   if (kind === "secret") return secretTitle(id) === `secret ${id}` ? `the secret ${id}` : `the deployed value of the ${secretTitle(id)}`;
   return kind === "app" ? nameIn(project, id) : `the ${kind} ${kind === "job" ? nameIn(project, pathOfJob(id)) : id}`;
 }

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose/volumes.h"
+#include "base/alloc.h"
 #include "base/check.h"
 #include "domain/reservation.h"
 #include "machine/apps/apps.h"
@@ -94,13 +96,15 @@ const struct sched_home *lending_find(const struct scheduler *s,
         const struct sched_home *h = NULL;
         const char *text = obstacle(s, &b, &h);
         if (text != NULL) {
+            mu_auto_free char *name = plug_volume_name(def, b.volume);
             (void)mu_buf_printf(why, "the app waits for the volume '%s' of %s, which %s",
-                                b.volume, b.lender, text);
+                                name, b.lender, text);
             return NULL;
         }
         if (h->pause.phrase != NULL) {
-            (void)mu_buf_printf(why, "the app uses a volume of %s, and waits for %s",
-                                b.lender, h->pause.phrase);
+            mu_auto_free char *name = plug_volume_name(def, b.volume);
+            (void)mu_buf_printf(why, "the app uses the volume '%s', and waits for %s",
+                                name, h->pause.phrase);
             return NULL;
         }
         if (site != NULL && are_apart(site, h)) {

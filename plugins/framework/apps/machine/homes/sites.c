@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose/volumes.h"
 #include "apps/compose_service.h"
+#include "base/alloc.h"
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
@@ -76,11 +78,13 @@ static bool may_replace(const struct site_search *x)
     for (size_t i = 0; may && i < r.row.volume_count; i++) {
         may = plug_disk_at(x->def, r.volumes[i].container_path) != NULL;
         if (!may) {
+            mu_auto_free char *name =
+                plug_volume_name(x->def, r.volumes[i].container_path);
             (void)mu_buf_printf(
                 x->why,
                 "The instance would lose its dropped volume '%s'. Add that to the "
                 "definition again, or run \"muster volume delete '%s'\".",
-                r.volumes[i].container_path, r.volumes[i].persistence_id);
+                name, r.volumes[i].persistence_id);
         }
     }
     home_row_release(&r);
