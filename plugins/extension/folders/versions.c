@@ -159,9 +159,20 @@ bool fld_note_wishes(struct fld_state *s, const struct fld_wishes *news, bool ar
 
 /* ---- the choice ---- */
 
-static bool fulfils(const struct mu_pairs *labels, const struct fld_wish *w)
+/* The labels of an app are one wish. A version that has only some of them right is an
+ * older one, with a path that has since gone to another volume. */
+static bool fulfils(const struct fld_wishes *wishes,
+                    const struct mu_pairs *labels,
+                    const struct fld_wish *w)
 {
-    return plug_same_text(mu_pairs_get(labels, w->label), w->hash);
+    bool does = mu_pairs_get(labels, w->label) != NULL;
+    for (size_t i = 0; does && i < wishes->count; i++) {
+        const struct fld_wish *other = &wishes->v[i];
+        const char *hash = mu_pairs_get(labels, other->label);
+        does = strcmp(other->app, w->app) != 0 || hash == NULL ||
+               strcmp(hash, other->hash) == 0;
+    }
+    return does;
 }
 
 bool fld_is_wanted(const struct fld_wishes *wishes, const struct mu_pairs *labels)
@@ -169,7 +180,7 @@ bool fld_is_wanted(const struct fld_wishes *wishes, const struct mu_pairs *label
     /* A label that the version lacks is about another volume of the app. */
     for (size_t i = 0; i < wishes->count; i++) {
         if (mu_pairs_get(labels, wishes->v[i].label) != NULL) {
-            return fulfils(labels, &wishes->v[i]);
+            return fulfils(wishes, labels, &wishes->v[i]);
         }
     }
     return true;
@@ -181,8 +192,8 @@ static bool is_better_version(const struct fld_wishes *wishes,
                               const struct mu_pairs *other)
 {
     for (size_t i = 0; i < wishes->count; i++) {
-        bool does = fulfils(labels, &wishes->v[i]);
-        if (does != fulfils(other, &wishes->v[i])) {
+        bool does = fulfils(wishes, labels, &wishes->v[i]);
+        if (does != fulfils(wishes, other, &wishes->v[i])) {
             return does;
         }
     }

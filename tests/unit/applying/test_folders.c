@@ -284,6 +284,31 @@ static void the_latest_change_of_a_shared_volume_wins(void **state)
     expect("3-4");
 }
 
+/* The app mounts a directory again that was once a part of this volume. */
+static void a_label_of_another_volume_brings_back_no_old_files(void **state)
+{
+    (void)state;
+    struct fld_state s = {0};
+    struct fld_version first = {.number = 1}, second = {.number = 2};
+    struct fld_wishes wishes = {0};
+    struct mu_pairs labels = {0};
+    mu_pairs_add(&first.labels, LABEL, "old");
+    mu_pairs_add(&first.labels, LABEL "0", "empty");
+    mu_pairs_add(&second.labels, LABEL, "new");
+    MU_VEC_PUSH(&s.kept, second);
+    MU_VEC_PUSH(&s.kept, first);
+    const char *const steps[][2] = {{LABEL, "new"}, {LABEL "0", "empty"}};
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        mu_pairs_add(&labels, steps[i][0], steps[i][1]);
+        fld_wishes_add(&wishes, "/web", &labels, (int64_t)i + 1, false);
+        assert_true(fld_note_wishes(&s, &wishes, true));
+        assert_ptr_equal(fld_choose(&s, &second.labels), &s.kept.v[0]);
+        fld_wishes_release(&wishes);
+    }
+    mu_pairs_release(&labels);
+    fld_state_release(&s);
+}
+
 /* The agent never sees the app's new version if the migration fails. */
 static void a_migration_has_its_files_until_the_rollback(void **state)
 {
@@ -560,6 +585,7 @@ int main(void)
         cmocka_unit_test(the_work_of_the_service_stays),
         cmocka_unit_test_setup(a_rollback_leaves_an_open_file_and_its_neighbours, begin),
         cmocka_unit_test_setup(the_latest_change_of_a_shared_volume_wins, begin),
+        cmocka_unit_test(a_label_of_another_volume_brings_back_no_old_files),
         cmocka_unit_test_setup(a_migration_has_its_files_until_the_rollback, begin),
         cmocka_unit_test_setup(without_an_app_each_run_gets_its_files, begin_empty),
         cmocka_unit_test_setup(a_late_conflict_changes_no_file, begin),
