@@ -279,7 +279,7 @@ def redis_keeps_the_list_of_its_files():
         base = r.dir / "app/appendonlydir/appendonly.aof.1.base.rdb"
         base.write_bytes(base.read_bytes() + b"\0")
         r.refuses("appendonly.aof.1.base.rdb may belong to one database")
-        put(r.volume, {"app.min.20270108.bak": "1", "logo.png.webp": "\0converted", "logo.png.gz": "\0packed"})
+        put(r.volume, {"app.min.20270108.bak": "1", "app.min.2.js.gz": "\0packed", "logo.png.webp": "\0converted", "logo.png.gz": "\0packed"})
         put(r.dir, {".gitignore": "*.rdb\n*.aof\n", "app/app.min.js": "2", "app/logo.png": "\0new"})
         r.git("rm", "-rf", "--cached", "app")
         manifest = r.dir / "app/appendonlydir/appendonly.aof.manifest"

@@ -403,7 +403,7 @@ static const char *find_numbered_part(struct merge *m, const char *path)
          i < m->listing.count && has_prefix(m->listing.v[i].path, prefix); i++) {
         const struct vf_entry *e = &m->listing.v[i];
         if (e->kind == VF_FILE && is_numbered_suffix(e->path + strlen(prefix)) &&
-            !is_equal(e->path, path) &&
+            !is_suffix_of_copy(strrchr(e->path, '.')) && !is_equal(e->path, path) &&
             (!is_of_release(m, e->path) || is_written_by_service(m, e->path))) {
             part = e->path;
         }
