@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/compose/volumes.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -115,6 +116,20 @@ static void select_volumes_of(struct cli_selection *selection, const json_t *app
     }
 }
 
+/* No description names a dropped volume, but its generated name tells whether the
+ * selection's path, or a directory around it, has created it. */
+static void resolve_dropped(struct cli_selection *selection, const char *volume)
+{
+    mu_auto_free char *start = mu_xstrdup(selection->path);
+    while (!plug_volume_is_named_after(volume, start) && strchr(start, '/') != NULL) {
+        *strrchr(start, '/') = '\0';
+    }
+    if (plug_volume_is_named_after(volume, start)) {
+        mu_auto_free char *before = selection->path;
+        selection->path = mu_xasprintf("%s%s", volume, before + strlen(start));
+    }
+}
+
 /* Let the volume compete for the selection's path. The innermost volume wins. */
 static void
 offer_volume(struct cli_selection *selection, const char *owner, const char *volume)
@@ -175,6 +190,9 @@ static void narrow_selection(struct cli_selection *selection, const char *path)
     const json_t *others = selection->name == NULL ? selection->rows : NULL;
     json_array_foreach (others, i, value) {
         if (cli_is_below(cli_text(value, "app"), selection->id)) {
+            if (cli_is(value, "state", "dropped") && selection->name == NULL) {
+                resolve_dropped(selection, cli_text(value, "path"));
+            }
             offer_volume(selection, cli_text(value, "app"), cli_text(value, "path"));
         }
     }
