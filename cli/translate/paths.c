@@ -224,8 +224,10 @@ static void choose_sends(struct path_plan *p)
     const struct local_path *end = p->paths.v + p->paths.count;
     for (const struct local_path *path = p->paths.v; path < end; path++) {
         bool was_written = cli_integer(p->stored, path->key) >= PATH_BOTH;
-        /* A read-only folder has the kind `both` for the sake of a path in it. */
-        for (const struct local_path *in = path + 1; in < end; in++) {
+        /* A read-only folder has the kind `both` for the sake of a path in it. One that
+         * has left the file may have been writable too. */
+        for (const struct local_path *in = path + 1; path->mounts.count > 0 && in < end;
+             in++) {
             was_written &= !cmp_lies_in(in->key, path->key) ||
                            cli_integer(p->stored, in->key) < PATH_BOTH;
         }
