@@ -122,14 +122,17 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     if (cli_is(hazard, "kind", "replacedBindMount")) {
         cli_error(s,
                   "Nothing is changed, because a service would start without its data.");
-        const char *advice = json_string_value(json_object_get(hazard, "advice"));
         if (stack->one_off != NULL) {
             cli_hint(s, "Run 'muster compose up' first.");
+        } else if (json_object_size(stack->keepable_volumes) > 0) {
+            cli_hint(s, "To give the new path the data of the old one, add "
+                        "--keep-mount-data. To start empty, add --allow-data-loss.");
         } else {
-            cli_hint(s, "%s To start empty, add --allow-data-loss.",
-                     advice != NULL ? advice
-                                    : "To give the new path the data of the old one, add "
-                                      "--keep-mount-data.");
+            cli_hint(s, "To keep the data where it is, mount it by its old path, as in "
+                        "./data:/app/data. To move it, fetch it with 'muster volume "
+                        "copy' while the services are stopped, deploy with "
+                        "--allow-data-loss, and copy it back. With that flag alone, the "
+                        "service starts empty, and the data stays in its volume.");
         }
         return CLI_FAILED;
     }

@@ -1,5 +1,6 @@
 /* Finds the services that a release would start without their data, because another
- * relative path takes the place of the one to which they have written.
+ * directory or a new volume takes the place of a relative path to which they have
+ * written.
  *
  * The leader compares only volumes, and only those without project files. It cannot see
  * that a service has written beside such files, or that a target moves to another
@@ -11,8 +12,7 @@
 
 struct cli_session;
 
-/* Append hazards of the kind `replacedBindMount`. One that --keep-mount-data does not
- * resolve has the text `advice`. */
+/* Append hazards of the kind `replacedBindMount`. */
 void cli_replaced_find(struct cli_session *s,
                        const struct cli_stack *stack,
                        json_t *hazards);

@@ -432,7 +432,8 @@ static int check_target(struct data_import *d, struct cli_import *m)
 {
     struct cli_session *s = d->v->s;
     json_auto_t *written = json_object();
-    int status = cli_written_find(&m->volume, "", NULL, written);
+    int status =
+        cli_written_find(&m->volume, (struct cli_written_search){.top = ""}, written);
     bool has_data = json_object_size(written) > 0;
     const char *not_kept = cli_text(m->volume.volume, "notKept");
     if (m->volume.is_in_use) {

@@ -14,6 +14,8 @@ void cli_stack_init(struct cli_stack *stack)
         .temporary_paths = json_object(),
         .unguarded_paths = json_object(),
         .replaced_paths = json_object(),
+        .keepable_volumes = json_object(),
+        .former_services = json_object(),
         .fresh_volumes = json_object(),
         .ending_defaults = json_object(),
         .corrections = json_array(),
@@ -49,6 +51,8 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->temporary_paths);
     json_decref(stack->unguarded_paths);
     json_decref(stack->replaced_paths);
+    json_decref(stack->keepable_volumes);
+    json_decref(stack->former_services);
     json_decref(stack->fresh_volumes);
     json_decref(stack->ending_defaults);
     json_decref(stack->corrections);

@@ -90,7 +90,9 @@ struct cli_stack {
     /* The key is a volume with project files, whose path a new one replaces. The value
      * has `service`, `target`, `before` and `after` (names/moved_paths.h). */
     json_t *replaced_paths;
-    json_t *fresh_volumes; /* Docker Compose's name of a new volume -> Muster's name */
+    json_t *keepable_volumes; /* the keys: those that --keep-mount-data would hand over */
+    json_t *former_services;  /* a renamed service's id -> its id until this deploy */
+    json_t *fresh_volumes;    /* Docker Compose's name of a new volume -> Muster's name */
 
     /* From each message of kept_defaults.h to whether it is about a default. */
     json_t *ending_defaults;

@@ -42,6 +42,18 @@ static const char *name_in(struct cli_end *e, const char *top, const char *path)
     return mu_arena_memdup(&e->arena, name, strcspn(name, "/"));
 }
 
+/* Python writes this directory beside all code that it runs. */
+static bool is_cache(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return strcmp(slash != NULL ? slash + 1 : path, "__pycache__") == 0;
+}
+
+static bool is_of_service(const struct vf_entry *sent)
+{
+    return sent->is_seed || (sent->is_extra && !sent->is_listed);
+}
+
 static void add_changed(struct cli_end *e,
                         const char *top,
                         const struct cli_entries *sent,
@@ -59,11 +71,9 @@ static void add_changed(struct cli_end *e,
     MU_VEC_RELEASE(&hashed);
 }
 
-int cli_written_find(struct cli_end *e,
-                     const char *top,
-                     const json_t *skipped,
-                     json_t *names)
+int cli_written_find(struct cli_end *e, struct cli_written_search search, json_t *names)
 {
+    const char *top = search.top;
     MU_AUTO_BUF(record, VF_ANSWER_MAX);
     struct cli_entries sent = {0}, all = {0}, doubtful = {0};
     (void)read_sent_files(e, &record, &sent); /* e->status keeps a failure */
@@ -71,15 +81,16 @@ int cli_written_find(struct cli_end *e,
     for (size_t i = 0; i < all.count; i++) {
         const struct vf_entry one = all.v[i];
         const char *name = name_in(e, top, one.path);
-        if (json_object_get(skipped, one.path) != NULL ||
+        if (json_object_get(search.skipped, one.path) != NULL || is_cache(one.path) ||
             (name != NULL ? json_object_get(names, name) != NULL
                           : !cmp_lies_in(top, one.path))) {
             continue;
         }
+        const struct vf_entry *known = cli_entries_find(&sent, one.path);
+        bool is_sent = known != NULL && !(search.counts_seeds && is_of_service(known));
         if (one.kind == VF_DIRECTORY) {
             (void)cli_end_list(e, one.path, &all);
-        } else if (name != NULL && one.size > 0 &&
-                   cli_entries_find(&sent, one.path) == NULL) {
+        } else if (name != NULL && one.size > 0 && !is_sent) {
             (void)json_object_set_new_nocheck(names, name, json_true());
         } else if (name != NULL && one.size > 0) {
             MU_VEC_PUSH(&doubtful, one);

@@ -4,13 +4,15 @@
 
 #include "cli/volumes/ends.h"
 
-/* Each entry of the directory `top` that is or contains such a file becomes a key of the
- * object `names`. An empty file is no data. `top` is "" or a path in the volume, and need
- * not exist. The keys of `skipped` are paths in the volume that do not count, and it may
- * be NULL. Returns an exit status. */
-int cli_written_find(struct cli_end *e,
-                     const char *top,
-                     const json_t *skipped,
-                     json_t *names);
+struct cli_written_search {
+    const char *top; /* "" or a path in the volume. It need not exist */
+    const json_t
+        *skipped; /* its keys are paths in the volume that do not count; may be NULL */
+    bool counts_seeds; /* files that have only filled the new volume are data too */
+};
+
+/* Each entry of `top` that is or contains such a file becomes a key of the object
+ * `names`. An empty file is no data. Returns an exit status. */
+int cli_written_find(struct cli_end *e, struct cli_written_search search, json_t *names);
 
 #endif

@@ -286,6 +286,15 @@ def a_rename_is_guarded_when_the_target_changes_too():
         p.do(f"{up} --keep-mount-data")
         p.shell("db", "test -e /config/upload -a -e /config/rule")
 
+        p.shell("db", "cp /config/rule /storage/order")
+        write("/storage", "./site:/config", "./cache:/cache", shipper="./logs:/logs")
+        p.refuses("the new volume /storage", [(up, None)], flag="muster volume copy.*--allow-data-loss")
+        p.shell("db", "cp /config/rule /cache/entry")
+        write("./storage:/storage", "./site:/config", shipper="./logs:/logs")
+        p.do("compose -p @ up --wait")
+        p.do("volume copy @:./cache/entry fetched", who="admin")
+        check((p.dir / "fetched/entry").read_text() == "settings", "a dropped directory has the name that the file gave it")
+
 
 def a_target_keeps_its_data_when_the_code_moves():
     with Project("nested", "deployer") as p:
@@ -306,6 +315,7 @@ def a_target_keeps_its_data_when_the_code_moves():
         p.do(up)
         p.shell("web", "mkdir /app/data")
         p.shell("web", "cp /app/main /app/data/order")
+        p.shell("web", "cp -r /app/data /app/__pycache__")
         for old, new in (".", "./src"), ("./src", "./src/app"), ("./src/app", "./src"):
             move_code(old, new)
             write(f"{new}:/app")
@@ -322,15 +332,27 @@ def a_target_keeps_its_data_when_the_code_moves():
         p.do(up)
         p.shell("cache", "cp /etc/passwd /queue/job")
         write(".:/app", cache="./spool:/queue")
-        p.refuses("written to ./queue: job.", [(up, None)], flag="leave the path as ./queue,.*--allow-data-loss")
+        p.refuses("written to ./queue: job.", [(up, None)], flag="by its old path.*--allow-data-loss")
         move_code(".", "app")
         write("./app:/app", cache="./queue:/queue")
-        p.refuses("written to .: data.", [(up, None)], flag="such as ./NAME:/app/NAME .*--allow-data-loss")
+        p.refuses("written to .: ", [(up, None)], flag="by its old path.*--allow-data-loss")
         p.refuses("./queue stays in that directory", [(f"{up} --keep-mount-data", None)], flag="without --keep-mount-data")
-        write("./app:/app", "./data:/app/data", cache="./queue:/queue")
+        for mounts in ["./app:/srv"], [".:/app", "./storage:/app/data"], [".:/app", "/app/data"], ["./app:/app:ro", "./app/data:/app/data"]:
+            write(*mounts, cache="./queue:/queue")
+            p.refuses("without the files that services have written", [(up, None)], flag="--allow-data-loss")
+        (p.dir / "data").mkdir()
+        (p.dir / "data/local").write_text("of the laptop")
+        (p.dir / "app/data").mkdir()
+        (p.dir / "app/data/local").write_text("of the laptop")
+        (p.dir / "old/data").mkdir(parents=True)
+        (p.dir / "old/data/local").write_text("of the laptop")
+        write("./app:/app", "./data:/app/data", "./queue:/app/queue", cache="./queue:/queue")
         p.do(up)
         p.shell("web", "test -s /app/data/order -a -s /app/main")
         p.shell("cache", "test -s /queue/job")
+        check(not [path for path in cluster.files_below(C.dir) if path.name == "local" and p.dir not in path.parents], "no ignored file is sent")
+        write("./app:/app", cache="./queue:/queue")
+        p.refuses("written to ./data: order.", [(up, None)], flag="--allow-data-loss")
 
 
 def the_bridge_form_does_not_drop_a_volume():

@@ -51,6 +51,23 @@ is_taken(const struct cmp_moved_paths *moved, const char *volume, const char *ke
     return false;
 }
 
+/* The same, or does such a path lie in a former one that has the volume? */
+static bool
+is_needed(const struct cmp_moved_paths *moved, const char *volume, const char *key)
+{
+    CMP_EACH(n, moved->volumes)
+    {
+        bool is_holder = strcmp(n->text, volume) == 0 && strcmp(n->key, key) != 0;
+        CMP_EACH(path, is_holder ? moved->mounted : NULL)
+        {
+            if (cmp_lies_in(path->key, n->key) && strcmp(path->key, key) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 const char *cmp_moved_paths_volume(const struct cmp_moved_paths *moved,
                                    struct cmp_run *r,
                                    const char *key,
@@ -62,7 +79,7 @@ const char *cmp_moved_paths_volume(const struct cmp_moved_paths *moved,
         return name;
     }
     name = first_name_of(r, key, is_file);
-    for (unsigned n = 2; is_taken(moved, name, key); n++) {
+    for (unsigned n = 2; is_needed(moved, name, key); n++) {
         name = first_name_of(r, mu_arena_printf(&r->arena, "%s %u", key, n), is_file);
     }
     return name;
@@ -170,7 +187,8 @@ claim_returned(const struct move_search *s, const json_t *app, const json_t *mou
     {
         if (cli_is(
                 mount, "volume",
-                first_name_of(s->all->r, path->key, cli_volume_has_one_file(volume)))) {
+                first_name_of(s->all->r, path->key, cli_volume_has_one_file(volume))) &&
+            !is_needed(s->moved, volume, path->key)) {
             claim_volume(s, path->key, mount);
         }
     }
@@ -206,7 +224,7 @@ is_new_path(const struct move_search *s, const struct cmp_node *entry, const cha
     }
     const char *own =
         first_name_of(s->all->r, key, plug_has_made_name(volume, PLUG_NAME_OF_FILE));
-    return cmp_store_keeper(s->all, own, NULL) == NULL;
+    return cmp_store_keeper(s->all, own, NULL) == NULL || strcmp(own, volume) == 0;
 }
 
 static bool has_overlap(const struct cmp_node *paths, const char *key)
@@ -297,25 +315,6 @@ static bool is_copied_file(struct cmp_apps *all, const struct cmp_node *entry)
     return cmp_is(entry, "read_only", "true") && S_ISREG(w->find(w->arg, local, &real));
 }
 
-/* A path of the file that needs the stored volume, and does not lie in `key`. Or NULL. */
-static const char *
-find_sharer(const struct move_search *s, const json_t *mount, const char *key)
-{
-    for (const struct cmp_app *a = s->all->v; a < s->all->v + s->all->count; a++) {
-        CMP_EACH(entry, cmp_get(a->service, "volumes"))
-        {
-            const char *other = cmp_text(entry, "path_key", "");
-            if (cmp_lies_in(other, cli_text(mount, "source")) &&
-                !cmp_lies_in(other, key) &&
-                cmp_member(s->moved->volumes, other) == NULL &&
-                !is_copied_file(s->all, entry)) {
-                return other;
-            }
-        }
-    }
-    return NULL;
-}
-
 /* Is the key that of the part of a volume that the stored mount shows? */
 static bool is_stored_part(const json_t *app, const json_t *mount, const char *key)
 {
@@ -326,40 +325,97 @@ static bool is_stored_part(const json_t *app, const json_t *mount, const char *k
            strcmp(key + strlen(source), path + strlen(volume)) == 0;
 }
 
+static bool is_unchanged_part(const struct move_search *s,
+                              const struct cmp_app *a,
+                              const struct cmp_node *entry)
+{
+    const json_t *app = cli_find(s->all->cluster->apps, "id", a->id);
+    const char *target = cmp_absolute(s->all->r, cmp_text(entry, "target", "/"));
+    const json_t *mount =
+        cli_find(json_object_get(cli_description(app), "mounts"), "target", target);
+    return mount != NULL && is_stored_part(app, mount, cmp_text(entry, "path_key", ""));
+}
+
+/* A path of the file that needs the stored volume as it is, and does not move along with
+ * `key`. Or NULL. */
+static const char *
+find_sharer(const struct move_search *s, const json_t *mount, const char *key)
+{
+    for (const struct cmp_app *a = s->all->v; a < s->all->v + s->all->count; a++) {
+        CMP_EACH(entry, cmp_get(a->service, "volumes"))
+        {
+            const char *other = cmp_text(entry, "path_key", "");
+            if (cmp_lies_in(other, cli_text(mount, "source")) &&
+                (!cmp_lies_in(other, key) || is_unchanged_part(s, a, entry)) &&
+                cmp_member(s->moved->volumes, other) == NULL &&
+                !is_copied_file(s->all, entry)) {
+                return other;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Carry out --keep-mount-data for the entry that replaces the stored mount. */
+static void hand_over(const struct move_search *s,
+                      const json_t *app,
+                      const json_t *mount,
+                      const struct cmp_node *entry,
+                      bool is_clear)
+{
+    struct cmp_run *r = s->all->r;
+    const char *key = cmp_text(entry, "path_key", ""),
+               *source = cli_text(mount, "source");
+    const char *sharer = find_sharer(s, mount, key);
+    if (!is_clear) {
+        cmp_error(r, entry,
+                  "--keep-mount-data cannot tell which path gets the data of %s. "
+                  "First deploy that path with the target %s, and then change the "
+                  "target.",
+                  source, cli_text(mount, "target"));
+    } else if (!has_whole_volume(app, mount, key)) {
+        cmp_warn(r, entry,
+                 "%s cannot keep the data of %s, because it would get only a part of "
+                 "that volume. 'muster volume copy' can bring it over.",
+                 key, source);
+    } else if (sharer != NULL) {
+        cmp_error(r, entry,
+                  "%s cannot get the data of %s, because %s stays in that directory. "
+                  "Deploy without --keep-mount-data to see the other ways.",
+                  key, source, sharer);
+    } else {
+        claim_volume(s, key, mount);
+    }
+}
+
+/* Without the flag, this only notes where it would help. */
 static void
 claim_replaced(const struct move_search *s, const json_t *app, const json_t *mount)
 {
     struct cmp_apps *all = s->all;
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
-        bool is_same = cli_is(app, "id", a->id) || is_renamed_to(all, app, a);
+        bool is_renamed = is_renamed_to(all, app, a);
+        if (is_renamed && all->prunes) {
+            cmp_json_set(all->out->former_services, a->id,
+                         json_string(cli_text(app, "id")));
+        }
         size_t choices = 0;
-        const struct cmp_node *entry =
-            is_same ? find_replacement(s, a, mount, &choices) : NULL;
+        const struct cmp_node *entry = cli_is(app, "id", a->id) || is_renamed
+                                           ? find_replacement(s, a, mount, &choices)
+                                           : NULL;
         const char *key = cmp_text(entry, "path_key", "");
         if (entry == NULL || is_stored_part(app, mount, key)) {
             continue;
         }
-        bool has_target =
-            cli_is(mount, "target", cmp_absolute(all->r, cmp_text(entry, "target", "/")));
-        if (!has_target && (choices > 1 || count_dropped_paths(s, app) > 1)) {
-            cmp_error(all->r, entry,
-                      "--keep-mount-data cannot tell which path gets the data of %s. "
-                      "First deploy that path with the target %s, and then change the "
-                      "target.",
-                      cli_text(mount, "source"), cli_text(mount, "target"));
+        bool is_clear = cli_is(mount, "target",
+                               cmp_absolute(all->r, cmp_text(entry, "target", "/"))) ||
+                        (choices == 1 && count_dropped_paths(s, app) <= 1);
+        if (all->keeps_mount_data) {
+            hand_over(s, app, mount, entry, is_clear);
         } else if (has_whole_volume(app, mount, key) &&
-                   find_sharer(s, mount, key) != NULL) {
-            cmp_error(all->r, entry,
-                      "%s cannot get the data of %s, because %s stays in that directory. "
-                      "Deploy without --keep-mount-data to see the other ways.",
-                      key, cli_text(mount, "source"), find_sharer(s, mount, key));
-        } else if (has_whole_volume(app, mount, key)) {
-            claim_volume(s, key, mount);
-        } else {
-            cmp_warn(all->r, entry,
-                     "%s cannot keep the data of %s, because it would get only a part of "
-                     "that volume. 'muster volume copy' can bring it over.",
-                     key, cli_text(mount, "source"));
+                   find_sharer(s, mount, key) == NULL) {
+            cmp_json_set(all->out->keepable_volumes, cli_text(mount, "volume"),
+                         json_true());
         }
     }
 }
@@ -459,12 +515,11 @@ void cmp_moved_paths_find(struct cmp_apps *all, struct cmp_moved_paths *out)
     each_stored_path(&s, claim_by_key);
     each_stored_path(&s, claim_returned);
     /* A path at the same target has the first claim. */
-    if (all->keeps_mount_data) {
-        each_stored_path(&s, claim_replaced);
-    }
+    each_stored_path(&s, claim_replaced);
     s.takes_other_targets = true;
-    each_stored_path(&s, all->keeps_mount_data ? claim_replaced : refuse_replacing_run);
+    each_stored_path(&s, claim_replaced);
     if (!all->keeps_mount_data) {
+        each_stored_path(&s, refuse_replacing_run);
         each_stored_path(&s, note_replaced);
     }
     if (!all->keeps_mount_data && !all->prunes) {
