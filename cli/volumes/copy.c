@@ -16,6 +16,7 @@
 #include "cli/volumes/downloads.h"
 #include "cli/volumes/ends.h"
 #include "cli/volumes/selection.h"
+#include "containers/database_logs.h"
 
 struct volume_copy {
     struct cli_session *s;
@@ -164,6 +165,53 @@ static const char *target_of(struct volume_copy *c, const struct vf_entry *e)
     return c->all.v->kind == VF_DIRECTORY
                ? cli_end_join(c->to, c->target, rest + (*rest == '/'))
                : mu_arena_printf(&c->to->arena, "%s%s", c->target, rest);
+}
+
+static bool is_log_of_copy(const struct cli_entries *targets, const struct vf_entry *e)
+{
+    static const char *const suffixes[] = PLUG_DATABASE_LOG_SUFFIXES;
+    bool is = false;
+    size_t len = strlen(e->path);
+    for (size_t i = 0; i < MU_COUNT_OF(suffixes); i++) {
+        size_t suffix_len = strlen(suffixes[i]);
+        if (len > suffix_len && strcmp(e->path + len - suffix_len, suffixes[i]) == 0) {
+            mu_auto_free char *database = mu_xstrndup(e->path, len - suffix_len);
+            const struct vf_entry *copy = cli_entries_find(targets, database);
+            is |= copy != NULL && copy->kind == VF_FILE;
+        }
+    }
+    return is && e->kind == VF_FILE && e->size > 0 &&
+           cli_entries_find(targets, e->path) == NULL;
+}
+
+/* A database applies the log that it finds beside its file, even that of another one. */
+static int refuse_foreign_log(struct volume_copy *c)
+{
+    struct cli_entries targets = {0}, there = {0};
+    for (size_t i = 0; i < c->all.count; i++) {
+        MU_VEC_PUSH(&targets, ((struct vf_entry){.kind = c->all.v[i].kind,
+                                                 .path = target_of(c, &c->all.v[i])}));
+    }
+    cli_entries_sort(&targets);
+    int status = cli_end_list(c->to, "", &there);
+    for (size_t i = 0; status == CLI_DONE && i < there.count; i++) {
+        const struct vf_entry e = there.v[i];
+        if (e.kind == VF_DIRECTORY && (cli_is_below(c->target, e.path) ||
+                                       cli_entries_find(&targets, e.path) != NULL)) {
+            status = cli_end_list(c->to, e.path, &there);
+        } else if (is_log_of_copy(&targets, &e)) {
+            cli_error(c->s,
+                      "Nothing is copied, because the volume has the log '%s' of another "
+                      "database, which would damage the copy.",
+                      e.path);
+            cli_hint(c->s, "To replace a whole volume, add --replace. Otherwise copy an "
+                           "empty file over that log first, which discards its changes.");
+            status = CLI_CONFLICT;
+        }
+    }
+    MU_VEC_RELEASE(&targets);
+    MU_VEC_RELEASE(&there);
+    return status;
 }
 
 static int finish_copy(struct volume_copy *c, size_t first)
@@ -318,6 +366,9 @@ int cli_volume_copy(struct cli_session *s)
     status =
         status != CLI_DONE ? status : open_ends(&c, json_object_get(answer, "volumes"));
     status = status != CLI_DONE ? status : find_files(&c);
+    if (status == CLI_DONE && is_in && !c.replaces) {
+        status = refuse_foreign_log(&c);
+    }
     status = status != CLI_DONE ? status : copy_files(&c);
     if (c.remote.is_in_use) {
         say_how_to_stop(&c);

@@ -160,6 +160,7 @@ def commands_take_and_show_the_names_of_the_file():
     check(" /cache " in listed, "an anonymous volume has the name of its target", listed)
     for name in "app.db", "app.db-wal", "app.db2":
         muster(HOST, "volume", "copy", here / "note", f"docs/app:/cache/{name}")
+    check("the log 'app.db-wal'" in muster(HOST, "volume", "copy", here / "note", "docs/app:/cache/app.db", code=5), "no database gets another one's log")
     shop.compose("cp", here / "note", "app:/srv/site/up")
     shop.compose("cp", here / "note", "app:./docs/site/by-name")
     shop.compose("cp", here / "note", "app:/etc/site.conf")

@@ -20,6 +20,7 @@
 #include <muster/time.h>
 
 #include "base/utf8.h"
+#include "containers/database_logs.h"
 #include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -775,7 +776,7 @@ static int extract(struct step *s)
                       *folder = mu_xasprintf("%s/volumes", stage);
     json_auto_t *options = json_pack("[o]", include_option("volumes", path));
     /* A database file lacks the latest commits without its log. */
-    static const char *const logs[] = {"-wal", "-journal", ".wal"};
+    static const char *const logs[] = PLUG_DATABASE_LOG_SUFFIXES;
     for (size_t i = 0; strcmp(volume, path) != 0 && i < MU_COUNT_OF(logs); i++) {
         mu_auto_free char *log = mu_xasprintf("%s%s", path, logs[i]);
         (void)json_array_append_new(options, include_option("volumes", log));
