@@ -755,8 +755,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
                       "'%s' is a file, so it cannot be 'data'. Write "
                       "'both' in 'x-muster.mounts'.",
                       path->key);
-        } else if (!path->is_file && path->wished == PATH_OPEN &&
-                   path->mounts.count > 0) {
+        } else if (!path->is_file && path->wished == PATH_OPEN) {
             review_data(p, path);
         }
         return;
