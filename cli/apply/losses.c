@@ -128,11 +128,11 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
             cli_hint(s, "To give the new path the data of the old one, add "
                         "--keep-mount-data. To start empty, add --allow-data-loss.");
         } else {
-            cli_hint(s, "To keep the data where it is, mount it by its old path, as in "
-                        "./data:/app/data. To move it, fetch it with 'muster volume "
-                        "copy' while the services are stopped, deploy with "
-                        "--allow-data-loss, and copy it back. With that flag alone, the "
-                        "service starts empty, and the data stays in its volume.");
+            cli_hint(s, "To keep the data where it is, go on mounting it by its old "
+                        "path. To move it, run 'muster compose stop', fetch it with "
+                        "'muster volume copy', deploy with --allow-data-loss, stop "
+                        "again, copy it in, and start. With that flag alone, the service "
+                        "starts empty, and the data stays in its volume.");
         }
         return CLI_FAILED;
     }

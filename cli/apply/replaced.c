@@ -64,6 +64,25 @@ static struct place place_at(struct search *h, const json_t *app, const char *ta
     return (struct place){volume, below, join(h, cli_text(mount, "source"), below)};
 }
 
+/* The whole volume of a mount that is no relative path. */
+static struct place volume_at(const json_t *app, const char *target)
+{
+    const json_t *mount = cli_find(mounts_of(app), "target", target);
+    const char *volume = cli_text(mount, "volume"), *key = cli_text(mount, "source");
+    /* The target of a volume that is not mounted is its name. */
+    if (volume[0] == '\0' || target[0] != '/' ||
+        plug_compose_is_relative(cli_mount_kind(mount))) {
+        return (struct place){0};
+    }
+    return (struct place){volume, "", key[0] != '\0' ? key : target};
+}
+
+static struct place any_place_at(struct search *h, const json_t *app, const char *target)
+{
+    const struct place volume = volume_at(app, target);
+    return volume.volume != NULL ? volume : place_at(h, app, target);
+}
+
 static bool lies_in_place(struct place part, struct place whole)
 {
     return part.volume != NULL && whole.volume != NULL &&
@@ -138,7 +157,7 @@ static json_t *find_unaffected(struct search *h,
 {
     size_t i;
     const json_t *mount;
-    const struct place before = place_at(h, old, target);
+    const struct place before = any_place_at(h, old, target);
     json_t *paths = json_object();
     json_array_foreach (mounts_of(old), i, mount) {
         const char *inner = cli_text(mount, "target");
@@ -156,40 +175,24 @@ static json_t *find_unaffected(struct search *h,
     return paths;
 }
 
-/* What the service gets in place of `before`: at the same target, or else at a new target
- * in the same volume. */
-static struct place
-find_successor(struct search *h, const json_t *old, const json_t *app, const char *target)
-{
-    size_t i;
-    const json_t *mount;
-    const struct place before = place_at(h, old, target);
-    const json_t *own = cli_find(mounts_of(app), "target", target);
-    if (cli_text(own, "volume")[0] != '\0' &&
-        !plug_compose_is_relative(cli_mount_kind(own))) {
-        const char *key = cli_text(own, "source");
-        return (struct place){cli_text(own, "volume"), "", key[0] != '\0' ? key : target};
-    }
-    struct place after = place_at(h, app, target);
-    bool is_dropped = after.volume == NULL && own == NULL;
-    json_array_foreach (is_dropped ? mounts_of(app) : NULL, i, mount) {
-        const char *other = cli_text(mount, "target");
-        const struct place now = place_at(h, app, other);
-        if (lies_in_place(now, (struct place){.volume = before.volume, .below = ""}) &&
-            !is_same_place(now, place_at(h, old, other))) {
-            after = now;
-        }
-    }
-    return after;
-}
-
-static bool is_mounted_at_all(struct search *h, const json_t *app, struct place at)
+static bool is_mounted_by(struct search *h, const json_t *app, struct place at)
 {
     size_t i;
     const json_t *mount;
     bool is = false;
     json_array_foreach (mounts_of(app), i, mount) {
-        is |= is_same_place(at, place_at(h, app, cli_text(mount, "target")));
+        is |= is_same_place(at, any_place_at(h, app, cli_text(mount, "target")));
+    }
+    return is;
+}
+
+static bool is_mounted_by_any(struct search *h, struct place at)
+{
+    size_t i;
+    const json_t *app;
+    bool is = false;
+    json_array_foreach (json_object_get(h->stack->group, "apps"), i, app) {
+        is |= is_mounted_by(h, app, at);
     }
     return is;
 }
@@ -202,14 +205,56 @@ is_existing_volume(const struct search *h, struct place before, struct place aft
            cli_find(h->stack->cluster.volumes, "path", after.volume) != NULL;
 }
 
+/* The target at which the service gets something in place of `before`, or NULL. That is
+ * the same target, or any new mount if no service keeps `before`. */
+static const char *
+find_successor(struct search *h, const json_t *old, const json_t *app, const char *target)
+{
+    size_t i;
+    const json_t *mount;
+    const struct place before = any_place_at(h, old, target);
+    const struct place same = any_place_at(h, app, target);
+    if (same.volume != NULL) {
+        return is_same_place(before, same) || is_existing_volume(h, before, same)
+                   ? NULL
+                   : target;
+    }
+    bool is_dropped = cli_find(mounts_of(old), "target", target) != NULL &&
+                      !is_mounted_by_any(h, before);
+    json_array_foreach (is_dropped ? mounts_of(app) : NULL, i, mount) {
+        const char *other = cli_text(mount, "target");
+        const struct place now = any_place_at(h, app, other);
+        if (now.volume != NULL && !is_same_place(now, any_place_at(h, old, other)) &&
+            !is_mounted_by(h, old, now) && !is_existing_volume(h, before, now)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* A named volume counts only if a relative path takes its target. Its other changes are
+ * plain in the file, and an anonymous volume often has only an image's files. */
+static struct place
+guarded_place(struct search *h, const json_t *old, const json_t *app, const char *target)
+{
+    bool is_named =
+        cli_mount_kind(cli_find(mounts_of(old), "target", target)) == MU_COMPOSE_VOLUME;
+    const struct place named = volume_at(old, target);
+    return is_named && named.volume != NULL && place_at(h, app, target).volume != NULL
+               ? named
+               : place_at(h, old, target);
+}
+
 static void
 check_target(struct search *h, const json_t *old, const json_t *app, const char *target)
 {
-    const struct place before = place_at(h, old, target);
-    const struct place after = find_successor(h, old, app, target);
-    if (before.volume == NULL || after.volume == NULL || is_same_place(before, after) ||
-        is_mounted_at_all(h, app, before) || is_existing_volume(h, before, after) ||
+    const struct place before = guarded_place(h, old, app, target);
+    if (before.volume == NULL || is_mounted_by(h, app, before) ||
         json_object_get(h->stack->replaced_paths, before.volume) != NULL) {
+        return;
+    }
+    const char *successor = find_successor(h, old, app, target);
+    if (successor == NULL) {
         return;
     }
     json_auto_t *lost = json_object(), *unaffected = find_unaffected(h, old, app, target);
@@ -219,9 +264,9 @@ check_target(struct search *h, const json_t *old, const json_t *app, const char 
     if (find_data(h, before.volume, search, lost) && json_object_size(lost) == 0) {
         return;
     }
-    json_auto_t *path =
-        json_pack("{ss ss ss ss}", "service", cli_service_name(h->s, cli_text(app, "id")),
-                  "target", target, "before", before.key, "after", after.key);
+    json_auto_t *path = json_pack(
+        "{ss ss ss ss}", "service", cli_service_name(h->s, cli_text(app, "id")), "target",
+        successor, "before", before.key, "after", any_place_at(h, app, successor).key);
     add_hazard(h, path, lost);
 }
 

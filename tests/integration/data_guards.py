@@ -287,8 +287,9 @@ def a_rename_is_guarded_when_the_target_changes_too():
         p.shell("db", "test -e /config/upload -a -e /config/rule")
 
         p.shell("db", "cp /config/rule /storage/order")
-        write("/storage", "./site:/config", "./cache:/cache", shipper="./logs:/logs")
-        p.refuses("the new volume /storage", [(up, None)], flag="muster volume copy.*--allow-data-loss")
+        for target in "/storage", "/elsewhere":
+            write(target, "./site:/config", "./cache:/cache", shipper="./logs:/logs")
+            p.refuses(f"the new volume {target}", [(up, None)], flag="muster volume copy.*--allow-data-loss")
         p.shell("db", "cp /config/rule /cache/entry")
         write("./storage:/storage", "./site:/config", shipper="./logs:/logs")
         p.do("compose -p @ up --wait")
@@ -337,7 +338,7 @@ def a_target_keeps_its_data_when_the_code_moves():
         write("./app:/app", cache="./queue:/queue")
         p.refuses("written to .: ", [(up, None)], flag="by its old path.*--allow-data-loss")
         p.refuses("./queue stays in that directory", [(f"{up} --keep-mount-data", None)], flag="without --keep-mount-data")
-        for mounts in ["./app:/srv"], [".:/app", "./storage:/app/data"], [".:/app", "/app/data"], ["./app:/app:ro", "./app/data:/app/data"]:
+        for mounts in ["./app:/srv"], [".:/app", "./storage:/app/data"], [".:/app", "/app/data"], ["./app:/app:ro", "/var/db"]:
             write(*mounts, cache="./queue:/queue")
             p.refuses("without the files that services have written", [(up, None)], flag="--allow-data-loss")
         (p.dir / "data").mkdir()
