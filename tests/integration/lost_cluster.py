@@ -54,9 +54,9 @@ class Steps:
 
 
 @contextlib.contextmanager
-def small_disk(path):
+def small_disk(path, size="256k"):
     path.mkdir()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "small", path], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "small", path], check=True)
     try:
         yield path
     finally:
@@ -127,6 +127,31 @@ def only_whole_snapshots_count_and_failures_have_reasons():
             # restic 0.14 lists the folder, and 0.18 asks for one file.
             check("prefix=volumes" in refuser.asked or refuser.asked == "/bucket/volumes/db.0/config", "a slash at the end of the URL changes no object's name", refuser.asked)
             refuser.shutdown()
+
+
+def a_full_target_heals():
+    """restic's packs have 16 MB, so an upload of 30 MB that fails leaves one."""
+    def stored():
+        return {f.name[:8] for f in (s.path / "snapshots").iterdir()}
+
+    with tempfile.TemporaryDirectory() as folder, small_disk(pathlib.Path(folder, "target"), "70m"):
+        s = Steps(pathlib.Path(folder))
+        (s.target / "cluster").mkdir()
+        (s.target / "cluster/config").touch()
+        other = s.run("upload", data=b"1", repository={"origin": 2})["snapshot"]
+        proven = s.run("upload", data=b"2")["snapshot"]
+        _, last = (s.run("upload", data=os.urandom(size << 20)) for size in (32, 14))
+        before, free, data = stored(), shutil.disk_usage(s.target).free, os.urandom(30 << 20)
+        order = {"keep": {"last": 1}, "spare": proven, "judged": last["snapshots"][0]["time"]}
+        s.run("upload", "is full", data, **order)
+        check(stored() == before and shutil.disk_usage(s.target).free >= free - (1 << 20), "without the leader's consent, only the parts of the upload go")
+
+        subprocess.run(["sh", "-c", 'cat /dev/zero >"$0" 2>/dev/null', s.target / "filler"], check=False)
+        failed = s.run("upload", "is full", os.urandom(40 << 20), scope=2, **order)
+        check(stored() == {other, proven, last["snapshot"]} == {one["id"] for one in failed["snapshots"]}, "a target without a free byte is pruned", failed)
+        s.run("upload", data=data, scope=2, **order)
+        s.run("download", snapshot="latest")
+        check((s.volume / "file").read_bytes() == data and s.restic("check", "--read-data").wait() == 0, "the backups are whole")
 
 
 def a_stopped_step_leaves_no_lock():
@@ -228,4 +253,4 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
     cluster.use_cheaper_programs()
-    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, a_stopped_step_leaves_no_lock, everything_comes_back_from_the_target)
+    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, a_full_target_heals, a_stopped_step_leaves_no_lock, everything_comes_back_from_the_target)

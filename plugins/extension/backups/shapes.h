@@ -77,7 +77,7 @@ PLUG_SHAPE(SHRUNK, SHRUNK_FIELDS);
     F(NUMBER, since) F(NUMBER, seen) F(NUMBER, failures) \
     F(RECORD_LIST, backups, BACKUP) F(RECORD, last, OUTCOME) F(RECORD, trial, OUTCOME) \
     F(FLAG, trialFailedAgain) F(TEXT, proven) F(NUMBER, accepted) \
-    F(RECORD_LIST, shrunk, SHRUNK) F(MAP, volumes) F(MAP, sources)
+    F(RECORD_LIST, shrunk, SHRUNK) F(MAP, volumes) F(MAP, sources) F(NUMBER, judged)
 PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
 
 #define OPERATION_FIELDS(F) \
@@ -142,7 +142,7 @@ PLUG_SHAPE(GRAFT, GRAFT_FIELDS);
     F(RECORD, repository, REPOSITORY) F(TEXT, snapshot) F(TEXT, dump) \
     F(NUMBER, accepted) F(RECORD, keep, KEEP) F(TEXT, spare) F(TEXT, app) F(TEXT, home) \
     F(FLAG, stamps) F(TEXT, target) F(NUMBER, apps) F(NUMBER, began) F(TEXT, images) \
-    F(FLAG, mustExist) F(MAP, parts)
+    F(FLAG, mustExist) F(MAP, parts) F(NUMBER, scope) F(NUMBER, judged)
 PLUG_SHAPE(ORDER, ORDER_FIELDS);
 
 #define PEAK_FIELDS(F) F(TEXT, volume) F(NUMBER, bytes) F(TEXT, id)

@@ -160,6 +160,12 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
                 : policy != NULL
                     ? json_incref(bk_ledger(o->env, plug_get_text(policy, POLICY.to), r))
                     : NULL;
+    /* A ledger of 0.6.0 does not say which backup was judged last. */
+    if (o->ledger != NULL && plug_get(o->ledger, LEDGER.judged) == NULL) {
+        const json_t *newest = json_array_get(plug_get(o->ledger, LEDGER.backups), 0);
+        plug_set(o->ledger, LEDGER.judged,
+                 json_integer(plug_get_number(newest, BACKUP.time)));
+    }
     if (m->plan < BK_TRIAL) {
         m->plan = plug_has_text(policy, POLICY.method, "stop")      ? BK_BY_STOP
                   : plug_has_text(policy, POLICY.method, "command") ? BK_BY_COMMAND
@@ -512,9 +518,6 @@ static void note_saved_volumes(struct bk_operation *o, const json_t *upload)
 static void take_results(struct bk_operation *o, const json_t *line)
 {
     enum bk_action action = *o->machine.at;
-    if (json_is_array(plug_get(line, RESULT.snapshots)) && o->ledger != NULL) {
-        plug_set(o->ledger, LEDGER.backups, plug_share(line, RESULT.snapshots));
-    }
     if (action == BK_UPLOAD && o->ledger != NULL) {
         note_saved_volumes(o, line);
     }
@@ -558,9 +561,20 @@ static void take_results(struct bk_operation *o, const json_t *line)
     }
 }
 
+/* A step that has failed may have deleted backups too. */
+static void take_list(json_t *ledger, const json_t *line)
+{
+    if (json_is_array(plug_get(line, RESULT.snapshots))) {
+        plug_set(ledger, LEDGER.backups, plug_share(line, RESULT.snapshots));
+    }
+}
+
 static void on_step_line(void *arg, const json_t *line, bool is_last)
 {
     struct bk_operation *o = arg;
+    if (is_last && o->ledger != NULL) {
+        take_list(o->ledger, line);
+    }
     if (is_last && plug_get_flag(line, RESULT.ok)) {
         take_results(o, line);
     } else if (is_last && o->machine.carries && *o->machine.at < BK_RECEIVE) {
@@ -583,6 +597,18 @@ static void on_step_line(void *arg, const json_t *line, bool is_last)
                      json_boolean(plug_has_text(line, RESULT.state, "paused")));
         }
     }
+}
+
+/* The agent prunes by itself if it finds the target full. */
+static json_t *order_of_upload(const json_t *policy, const json_t *ledger)
+{
+    json_t *order = json_pack("{s:s}", ORDER.step.key, "upload");
+    plug_set(order, ORDER.accepted, plug_share(ledger, LEDGER.accepted));
+    plug_set(order, ORDER.keep, plug_share(policy, POLICY.keep));
+    plug_set(order, ORDER.spare, plug_share(ledger, LEDGER.proven));
+    plug_set(order, ORDER.scope, json_integer(bk_sizes_scope(ledger)));
+    plug_set(order, ORDER.judged, plug_share(ledger, LEDGER.judged));
+    return order;
 }
 
 static json_t *order_of_step(const struct bk_operation *o, enum bk_action action)
@@ -621,9 +647,7 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
         return json_pack("{s:s}", ORDER.step.key, "stamp");
     }
     if (action == BK_UPLOAD) {
-        return json_pack("{s:s,s:o*,s:o*}", ORDER.step.key, "upload", ORDER.accepted.key,
-                         plug_share(o->ledger, LEDGER.accepted), ORDER.keep.key,
-                         plug_share(policy, POLICY.keep));
+        return order_of_upload(policy, o->ledger);
     }
     if (action > BK_UPLOAD) {
         return json_pack("{s:s}", ORDER.step.key, "clean");

@@ -292,8 +292,7 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
         .failed_launches = o->start.failures,
         .is_launching = !plug_has_text(next, HOME.task, ""),
         .can_return = next != NULL && o->start.obstacle == NULL,
-        .is_proven = plug_get_flag(plug_get(o->ledger, LEDGER.trial), OUTCOME.ok) &&
-                     !bk_sizes_have_shrunk(o->ledger),
+        .is_proven = bk_sizes_scope(o->ledger) == BK_PRUNE_ANY,
     };
 }
 

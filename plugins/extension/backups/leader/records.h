@@ -3,7 +3,7 @@
  * A *ledger* describes the backups of one instance at one target. The repository is the
  * truth, and the ledger only serves the schedule and the lists.
  * Beside the members of the API, it has `since` (due times count from there), `failures`
- * in a row, and the backup that was last `proven`. sizes.h has two more. `sources` has
+ * in a row, and the backup that was last `proven`. sizes.h has three more. `sources` has
  * the names in the Compose file of all volumes that the project had at the last backup.
  *
  * An operation's record adds the agents `source` and `target`, the `work` of its scratch,

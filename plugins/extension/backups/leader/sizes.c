@@ -63,6 +63,9 @@ static void accept_sizes(json_t *ledger, const json_t *upload)
 
 void bk_sizes_judge(json_t *ledger, const json_t *upload, bool is_accepted)
 {
+    const json_t *saved = bk_find(plug_get(upload, RESULT.snapshots), BACKUP.id,
+                                  plug_get_text(upload, RESULT.snapshot));
+    plug_set(ledger, LEDGER.judged, json_integer(plug_get_number(saved, BACKUP.time)));
     if (is_accepted) {
         accept_sizes(ledger, upload);
         return;
@@ -86,6 +89,15 @@ void bk_sizes_judge(json_t *ledger, const json_t *upload, bool is_accepted)
 bool bk_sizes_have_shrunk(const json_t *ledger)
 {
     return json_array_size(plug_get(ledger, LEDGER.shrunk)) > 0;
+}
+
+enum bk_scope bk_sizes_scope(const json_t *ledger)
+{
+    const json_t *trial = plug_get(ledger, LEDGER.trial);
+    enum bk_proof proof =
+        plug_get_flag(trial, OUTCOME.ok) ? BK_TEST_PASSED : BK_TEST_FAILED;
+    return bk_pruning_scope(trial != NULL ? proof : BK_UNTESTED,
+                            bk_sizes_have_shrunk(ledger));
 }
 
 static char *format_size(int64_t bytes)

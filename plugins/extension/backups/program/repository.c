@@ -20,6 +20,7 @@ enum { FIRST_SILENCE_MS = 60000 };
 #define DAMAGED "the repository is damaged: see 'restic check --read-data'"
 #define NO_LOGIN "the target refuses the login: 'muster backup target add' replaces it"
 #define FULL "the target or this host's disk is full"
+#define MAYBE_FULL "the target cannot write, and may be full"
 #define AWAY "the target cannot be reached"
 
 /* restic 0.14 ends with 1 after nearly every failure. The first matching row counts. */
@@ -29,7 +30,7 @@ static const struct {
     {"wrong password", "the password is wrong"},
     {"no space left", FULL},
     {"quota exceeded", FULL},
-    {"SSH_FX_FAILURE", "the target cannot write, and may be full"},
+    {"SSH_FX_FAILURE", MAYBE_FULL},
     {"Host key verification failed",
      "the target's host has another key: if that is right, repeat 'muster backup target "
      "add'"},
@@ -297,7 +298,9 @@ static int explain(struct repository *r, int status, struct mu_error *err)
     for (at = end; at > all && at[-1] != '\n' && (size_t)(end - at) < room;) {
         at--;
     }
-    return mu_fail(err, -EIO, "%s (%.*s)", reason, (int)(end - at), at);
+    bool may_be_full = strcmp(reason, FULL) == 0 || strcmp(reason, MAYBE_FULL) == 0;
+    return mu_fail(err, may_be_full ? -EDQUOT : -EIO, "%s (%.*s)", reason,
+                   (int)(end - at), at);
 }
 
 int repository_run(struct repository *r,

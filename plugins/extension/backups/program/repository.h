@@ -37,7 +37,8 @@ int repository_open(struct repository *r,
                     struct mu_error *err);
 void repository_close(struct repository *r);
 /* Run restic with `words`, which end with NULL, and the array `more`, which may be NULL.
- * MU_E_NOT_FOUND: the repository surely does not exist. */
+ * MU_E_NOT_FOUND: the repository surely does not exist. -EDQUOT: the target may be full.
+ */
 int repository_run(struct repository *r,
                    const char *const *words,
                    const json_t *more,

@@ -25,11 +25,13 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/tree.h"
+#include "machine/pruning.h"
 #include "parts.h"
 #include "program/child.h"
 #include "program/dump.h"
 #include "program/paths.h"
 #include "program/repository.h"
+#include "program/reserve.h"
 #include "program/scratch.h"
 
 #define STATE_PART "state"
@@ -50,6 +52,7 @@ struct step {
     json_t *result;
     json_t *snapshots; /* as restic lists them, but newest first */
     struct total restored;
+    bool has_deleted; /* the leader needs the new list even after a failure */
     struct mu_error *err;
 };
 
@@ -284,9 +287,10 @@ static char *measure(const char *path, struct total *total)
     return mu_xasprintf("%lld:%lld", files, bytes);
 }
 
-/* parts: name -> path. The function adds to the options. */
-static int back_up(struct step *s, const char *top, json_t *parts, json_t *options)
+/* parts: name -> path. */
+static int back_up(struct step *s, const char *top, json_t *parts, const json_t *given)
 {
+    json_auto_t *options = json_deep_copy(given);
     const char *name;
     json_t *path;
     struct total sum = {0};
@@ -633,17 +637,141 @@ static json_t *take_judged(const struct step *s, const json_t *rules)
                : NULL;
 }
 
+/* ---- freeing space ---- */
+
+static int run_with_any_cache(struct step *s, const char *const *words)
+{
+    int rc = repository_run_cached(&s->r, words, NULL, s->err);
+    return rc == -ENOSPC ? repository_run(&s->r, words, NULL, s->err) : rc;
+}
+
+/* `prune` copies the live parts of its packs before it deletes any. So the packs without
+ * live parts go first, and again if the copies have not fitted. */
+static int prune_without_space(struct step *s, const json_t *ids)
+{
+    const char *const *drop_whole = WORDS("prune", "--quiet", "--max-repack-size=0");
+    child_note(NULL, "frees space on the full target");
+    reserve_release(&s->r);
+    int rc = json_array_size(ids) == 0
+                 ? 0
+                 : repository_run(&s->r, WORDS("forget", "--quiet"), ids, s->err);
+    rc = rc < 0 ? rc : run_with_any_cache(s, drop_whole);
+    rc = rc < 0 ? rc : run_with_any_cache(s, WORDS("prune", "--quiet"));
+    rc = rc == -EDQUOT ? run_with_any_cache(s, drop_whole) : rc;
+    reserve_make(&s->r);
+    return rc;
+}
+
+static int prune(struct step *s, const json_t *ids)
+{
+    int rc =
+        repository_run_cached(&s->r, WORDS("forget", "--quiet", "--prune"), ids, s->err);
+    /* The snapshots may be gone already, and then `forget --prune` would prune nothing.
+     */
+    if (rc == -ENOSPC) {
+        rc = repository_run(&s->r, WORDS("forget", "--quiet"), ids, s->err);
+        rc = rc < 0 ? rc : repository_run(&s->r, WORDS("prune", "--quiet"), NULL, s->err);
+    }
+    return rc == -EDQUOT ? prune_without_space(s, ids) : rc;
+}
+
+/* Add the ids of the snapshots that go to `ids`, and list the others in s->snapshots. */
+static int
+choose_expired(struct step *s, enum bk_scope scope, int64_t judged_ms, json_t *ids)
+{
+    json_auto_t *rules = rules_of(s->order), *all = json_array();
+    if (json_array_size(rules) == 0) {
+        return mu_fail(s->err, MU_E_INVALID, "'keep' must keep a backup");
+    }
+    json_auto_t *groups = take_judged(s, rules);
+    int rc = groups != NULL ? 0 : judge_snapshots(s, rules, &groups);
+    size_t i;
+    json_t *one;
+    json_array_foreach (groups, i, one) {
+        (void)json_array_extend(all,
+                                plug_get(one, RESTIC_GROUP.keep)); /* it may be null */
+    }
+    size_t kept_count = json_array_size(all);
+    json_array_foreach (groups, i, one) {
+        (void)json_array_extend(all, plug_get(one, RESTIC_GROUP.remove));
+    }
+    mu_auto_free struct bk_snapshot *facts =
+        mu_xcalloc(json_array_size(all) + 1, sizeof(*facts));
+    for (i = 0; i < json_array_size(all); i++) {
+        const json_t *snapshot = json_array_get(all, i);
+        facts[i] = (struct bk_snapshot){
+            .time_ms = time_of(snapshot),
+            .is_own = is_from(snapshot, s->r.origin),
+            .is_kept = i < kept_count,
+            .is_proven = has_id(snapshot, plug_get_text(s->order, ORDER.spare))};
+    }
+    bk_pruning_choose(facts, json_array_size(all), scope, judged_ms);
+    for (i = 0; i < json_array_size(all); i++) {
+        json_t *snapshot = json_array_get(all, i);
+        if (facts[i].goes) {
+            (void)json_array_append(ids, plug_get(snapshot, SNAPSHOT.id));
+        } else {
+            add_snapshot(s, snapshot);
+        }
+    }
+    return rc;
+}
+
+/* This step follows a backup that has just been judged. */
+static int forget(struct step *s)
+{
+    json_auto_t *ids = json_array();
+    int rc = choose_expired(s, BK_PRUNE_ANY, INT64_MAX, ids);
+    const char *saved =
+        plug_get_text(s->result, RESULT.snapshot); /* in the step `save` */
+    rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
+    return rc < 0 || json_array_size(ids) == 0 ? rc : prune(s, ids);
+}
+
+/* Remove the parts of failed uploads, and the backups that may go. Returns false if that
+ * has failed. The step keeps the upload's error. */
+static bool free_space(struct step *s, enum bk_scope scope, int64_t judged_ms)
+{
+    struct mu_error first = *s->err;
+    json_auto_t *ids = json_array();
+    int rc = scope == BK_PRUNE_NONE ? 0 : choose_expired(s, scope, judged_ms, ids);
+    rc = rc < 0 ? rc : prune_without_space(s, ids);
+    (void)json_array_clear(s->snapshots);
+    s->has_deleted |= json_array_size(ids) > 0;
+    *s->err = first;
+    return rc == 0;
+}
+
+/* Like back_up(). If the target is full, free space and try once more. */
+static int
+back_up_or_free(struct step *s, const char *top, json_t *parts, const json_t *options)
+{
+    reserve_make(&s->r);
+    int rc = back_up(s, top, parts, options);
+    /* A leader of 0.6.0 sends no scope, which means BK_PRUNE_NONE. */
+    if (rc == -EDQUOT &&
+        free_space(s, (enum bk_scope)plug_get_number(s->order, ORDER.scope),
+                   plug_get_number(s->order, ORDER.judged))) {
+        rc = back_up(s, top, parts, options);
+        if (rc == -EDQUOT) {
+            (void)free_space(s, BK_PRUNE_NONE, 0); /* other repositories need the space */
+        }
+    }
+    return rc;
+}
+
+/* ---- uploads and downloads ---- */
+
 static int upload(struct step *s)
 {
     json_t *parts = plug_get(s->order, ORDER.directories);
     json_auto_t *options = json_pack(
         "[s, o]", "--force",
         json_sprintf("--tag=depth=%zu", dump_depth(plug_get_text(s->order, ORDER.dump))));
-    json_auto_t *again = json_copy(options);
-    int rc = back_up(s, "volumes", parts, options);
+    int rc = back_up_or_free(s, "volumes", parts, options);
     if (rc == MU_E_NOT_FOUND) {
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
-        rc = rc < 0 ? rc : back_up(s, "volumes", parts, again);
+        rc = rc < 0 ? rc : back_up_or_free(s, "volumes", parts, options);
     }
     rc = rc < 0 ? rc : list_after_upload(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
@@ -654,46 +782,6 @@ static int upload(struct step *s)
         }
     }
     return rc < 0 ? rc : mu_fail(s->err, -EIO, "the target does not list the new backup");
-}
-
-static int prune(struct step *s, const json_t *ids)
-{
-    int rc =
-        repository_run_cached(&s->r, WORDS("forget", "--quiet", "--prune"), ids, s->err);
-    if (rc != -ENOSPC) {
-        return rc;
-    }
-    /* The snapshots may be gone already, and then `forget --prune` would prune nothing.
-     */
-    rc = repository_run(&s->r, WORDS("forget", "--quiet"), ids, s->err);
-    return rc < 0 ? rc : repository_run(&s->r, WORDS("prune", "--quiet"), NULL, s->err);
-}
-
-static int forget(struct step *s)
-{
-    json_auto_t *rules = rules_of(s->order), *ids = json_array();
-    if (json_array_size(rules) == 0) {
-        return mu_fail(s->err, MU_E_INVALID, "'keep' must keep a backup");
-    }
-    json_auto_t *groups = take_judged(s, rules);
-    int rc = groups != NULL ? 0 : judge_snapshots(s, rules, &groups);
-    size_t g, i;
-    json_t *one, *group;
-    json_array_foreach (groups, g, group) {
-        add_snapshots(s, plug_get(group, RESTIC_GROUP.keep));
-        json_array_foreach (plug_get(group, RESTIC_GROUP.remove), i, one) {
-            if (!is_from(one, s->r.origin) ||
-                has_id(one, plug_get_text(s->order, ORDER.spare))) {
-                add_snapshot(s, one);
-            } else {
-                (void)json_array_append(ids, plug_get(one, SNAPSHOT.id));
-            }
-        }
-    }
-    const char *saved =
-        plug_get_text(s->result, RESULT.snapshot); /* in the step `save` */
-    rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
-    return rc < 0 || json_array_size(ids) == 0 ? rc : prune(s, ids);
 }
 
 /* A snapshot of 0.3.0 lacks the tag. It counts as a dump if it has nothing but the path
@@ -863,7 +951,7 @@ static int save(struct step *s)
                                (long long)plug_get_number(s->order, ORDER.apps)));
     int rc = link_blobs(s, plug_get_text(s->order, ORDER.images),
                         plug_text(parts, IMAGES_PART));
-    rc = rc < 0 ? rc : back_up(s, "muster", parts, options);
+    rc = rc < 0 ? rc : back_up_or_free(s, "muster", parts, options);
     if (rc == 0 && forget(s) < 0) {
         plug_set(s->result, RESULT.pruning, bk_string(s->err->text));
     }
@@ -937,13 +1025,19 @@ int restic_step(const json_t *order, json_t *result, struct mu_error *err)
             .order = order, .result = result, .snapshots = snapshots, .err = err};
         int rc = repository_open(&s.r, order, steps[i].is_first_contact, err);
         rc = rc < 0 ? rc : steps[i].run(&s);
-        repository_close(&s.r);
+        bool has_list = rc >= 0;
         if (rc < 0) {
+            struct mu_error second; /* the first reason matters */
+            s.err = &second;
             (void)json_object_clear(result);
-            return rc;
+            (void)json_array_clear(snapshots);
+            has_list = s.has_deleted && list_snapshots(&s) == 0;
         }
-        report_snapshots(&s);
-        return 0;
+        repository_close(&s.r);
+        if (has_list) {
+            report_snapshots(&s);
+        }
+        return MIN(rc, 0);
     }
     return mu_fail(err, MU_E_UNSUPPORTED, "there is no step '%s'",
                    plug_get_text(order, ORDER.step));

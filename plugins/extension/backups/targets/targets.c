@@ -7,6 +7,7 @@
 
 #include "kit/administrator.h"
 #include "kit/alloc.h"
+#include "machine/pruning.h"
 #include "targets/address.h"
 #include "targets/errands.h"
 #include "targets/probes.h"
@@ -163,6 +164,9 @@ static void save(struct bk_env *env, const char *name, json_t *state)
                         "save", ORDER.target.key, name, ORDER.apps.key, apps,
                         ORDER.began.key, wall_ms, ORDER.keep.key, KEEP.last.key, 10,
                         KEEP.daily.key, 14, KEEP.weekly.key, 8, KEEP.monthly.key, 12);
+    /* For a full target. The cluster's state has neither tests nor a guard of sizes. */
+    plug_set(e.order, ORDER.scope, json_integer(BK_PRUNE_ANY));
+    plug_set(e.order, ORDER.judged, json_integer(wall_ms));
     bk_errand_begin(&e);
 }
 
