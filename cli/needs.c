@@ -37,6 +37,7 @@ const char *cli_needed_plugin(const char *command)
         {"volume backup", "extension_backups"},
         {"volume backups", "extension_backups"},
         {"volume cancel", "extension_backups"},
+        {"volume forget", "extension_backups"},
         {"volume move", "extension_backups"},
         {"volume restore", "extension_backups"},
         {"volume verify", "extension_backups"},

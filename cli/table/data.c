@@ -90,6 +90,18 @@ const struct cli_command cli_area_data[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_volume_backups},
+    {.name = "volume forget",
+     .arguments = "APP|PROJECT BACKUP",
+     .summary = "destroy one backup, and free its space on the target",
+     .text = "BACKUP is an id that 'muster volume backups' shows. The command asks for "
+             "confirmation. The newest backup, and the last one that has passed a test "
+             "restore, also need --allow-data-loss.",
+     .options = CLI_OPTIONS(OPERATES, CLI_YES, GUARD_DATA_LOSS),
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_TEXT,
+     .run = cli_volume_forget},
     {.name = "volume verify",
      .arguments = "APP|PROJECT|VOLUME",
      .summary = "verify the last backup with a test restore",

@@ -50,11 +50,12 @@ char *cli_operation_text(const struct cli_session *s, const json_t *operation)
     const char *place = cli_is(o, "kind", "move") ? " to " : " on ";
     const char *note = runs ? cli_text(o, "note") : "";
     mu_auto_free char *title = cli_backup_title(s, o);
-    return mu_xasprintf(
-        "The %s of %s%s%s%s%s%s%s",
-        cli_is(o, "kind", "verify") ? "test restore" : cli_text(o, "kind"), title,
-        host[0] != '\0' ? place : "", host, runs ? ": " : "",
-        runs ? cli_text(o, "state") : "", note[0] != '\0' ? ", " : "", note);
+    const char *noun = cli_is(o, "kind", "verify") ? "test restore" : cli_text(o, "kind");
+    return mu_xasprintf("The %s of %s%s%s%s%s%s%s",
+                        cli_is(o, "kind", "delete") ? "deletion of a backup" : noun,
+                        title, host[0] != '\0' ? place : "", host, runs ? ": " : "",
+                        runs ? cli_text(o, "state") : "", note[0] != '\0' ? ", " : "",
+                        note);
 }
 
 /* ---- for other commands ---- */

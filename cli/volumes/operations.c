@@ -532,6 +532,54 @@ int cli_volume_operate(struct cli_session *s)
     return status != CLI_DONE ? status : run_orders(s, &selection, orders);
 }
 
+/* Lend the row of the app, or of an app in the project, that has this backup. */
+static const json_t *
+find_backup_owner(const json_t *known, const char *app, const char *id)
+{
+    static const char *const lists[] = {"instances", "former"};
+    for (size_t k = 0; k < MU_COUNT_OF(lists); k++) {
+        size_t i;
+        const json_t *row;
+        json_array_foreach (json_object_get(known, lists[k]), i, row) {
+            if ((cli_is(row, "app", app) || cli_is_below(cli_text(row, "app"), app)) &&
+                cli_find(json_object_get(row, "backups"), "id", id) != NULL) {
+                return row;
+            }
+        }
+    }
+    return NULL;
+}
+
+int cli_volume_forget(struct cli_session *s)
+{
+    const char *word = s->args.words.v[0], *id = s->args.words.v[1];
+    mu_auto_free char *app = cli_app_id(word);
+    json_auto_t *known = NULL, *answer = NULL;
+    int status = cli_backups_ask(s, "GET", "", NULL, &known);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const json_t *row = find_backup_owner(known, app, id);
+    if (row == NULL) {
+        cli_error(s, "%s has no backup '%s'. See 'muster volume backups %s'.", app, id,
+                  word);
+        return CLI_NOT_FOUND;
+    }
+    mu_auto_free char *title = cli_backup_title(s, row);
+    mu_auto_free char *question = mu_xasprintf(
+        "Destroy the backup %s of %s, made at %s, for good?", id, title,
+        cli_text(cli_find(json_object_get(row, "backups"), "id", id), "time"));
+    if (!cli_has(&s->args, CLI_YES) && !cli_confirm(s, question)) {
+        cli_error(s, "Nothing was deleted.");
+        return CLI_FAILED;
+    }
+    json_auto_t *order =
+        json_pack("{s:s, s:s, s:s, s:b}", "kind", "delete", "app", cli_text(row, "app"),
+                  "backup", id, "force", cli_has(&s->args, GUARD_DATA_LOSS));
+    status = cli_backups_ask(s, "POST", "/operations", order, &answer);
+    return status != CLI_DONE ? status : finish_operations(s, answer);
+}
+
 /* From the switch on, only the end of an operation shows what a cancel has done. */
 static bool is_past_switch(const json_t *o)
 {

@@ -12,6 +12,7 @@ struct mu_strings;
 /* `volume backup`, `verify`, `move`, and `restore --backup`. */
 int cli_volume_operate(struct cli_session *s);
 int cli_volume_cancel(struct cli_session *s);
+int cli_volume_forget(struct cli_session *s);
 
 /* Like cli_await_readiness(), for the `app` of each object in `owners`, the borrowers of
  * its volumes, and the apps in `group`, which may be NULL. */

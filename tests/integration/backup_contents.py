@@ -239,6 +239,28 @@ def a_backup_that_shrinks_stops_pruning():
         wait(lambda: instance(c).get("trial", {}).get("ok"), "the accepted backup is proven")
         muster(c, "volume", "backup", "db")
         check(not problems() and good not in json.dumps(instance(c)), "after the acceptance, old backups are pruned", instance(c))
+        a_backup_is_deleted_by_name(c)
+
+
+def a_backup_is_deleted_by_name(c):
+    def stored():
+        return {path.name[:8] for path in (c.dir / "safe/volumes/db.0/snapshots").iterdir()}
+
+    define(c, ["renamed", "media"], {**BACKUP, "keep": {"last": 3}})
+    muster(c, "volume", "backup", "db")
+    newest, middle, proven = (one["id"] for one in instance(c)["backups"])
+    check("--yes" in muster(c, "volume", "forget", "db", middle, code=1), "a script must confirm")
+    for one, text in (newest, "the newest backup"), (proven, "passed a test restore"):
+        check(text in muster(c, "volume", "forget", "db", one, "--yes", code=1), "a good backup needs a flag")
+    check(stored() == {newest, middle, proven}, "a refusal deletes nothing")
+    muster(c, "volume", "forget", "db", middle, "--yes")
+    check(stored() == {newest, proven} == {one["id"] for one in instance(c)["backups"]}, "only that backup is gone", instance(c))
+    muster(c, "volume", "forget", "db", proven, "--yes", "--allow-data-loss")
+    wait(lambda: instance(c).get("trial", {}).get("backup") == newest, "another backup is proven in its place")
+    c.accepted("DELETE", "/v2/apps/db")
+    c.wait_gone("db")
+    muster(c, "volume", "forget", "db", newest, "--yes", "--allow-data-loss")
+    check(not list((c.dir / "safe/volumes/db.0/data").glob("*/*")) and not c.get("/muster/backups")["former"], "a deleted app's last backup frees all data")
 
 
 def data_without_a_backup_is_named():

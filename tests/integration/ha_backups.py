@@ -239,7 +239,8 @@ def rights_and_refusals():
                 ("guest", {"kind": "backup"}, 403, "change_apps"), ("ops", {"kind": "copy"}, 400, "'kind'"), ("ops", {"kind": "move", "to": "x"}, 400, ": to"),
                 ("ops", {"kind": "restore", "backup": "--help"}, 400, "latest"), ("ops", {"kind": "move", "node": "x"}, 409, "'x'"),
                 ("ops", {"kind": "move", "app": "/x"}, 404, "/x"), ("ops", {"kind": "move", "instance": "x"}, 404, "no such volume"),
-                ("dev", {"kind": "backup", "force": True}, 400, "'force'"),
+                ("dev", {"kind": "backup", "force": True}, 400, "'force'"), ("dev", {"kind": "delete", "backup": "0123abcd"}, 403, "restore_volumes"),
+                ("ops", {"kind": "delete", "backup": "latest"}, 400, "whole id"), ("ops", {"kind": "delete", "backup": "0123abcd"}, 404, "no such backup"),
                 ("dev", {"kind": "backup", "acceptSize": True}, 403, "restore_volumes"), ("ops", {"kind": "move", "emptyRest": True}, 400, "'emptyRest'"),
                 ("dev", {"kind": "backup"}, 202, "waiting"), ("ops", {"kind": "move"}, 202, "waiting")]:
             status, answer = ask(who, "POST", OPERATIONS, {"app": "db", **wish})

@@ -107,6 +107,7 @@ def only_whole_snapshots_count_and_failures_have_reasons():
 
         s.restic("backup", "--host=muster-0000000000002", "--time=2099-01-01 00:00:00", __file__).wait()
         s.run("upload", "dated 2099", b"6", repository={"origin": 2})
+        s.run("delete", "another cluster", snapshot=other, force=True)
         s.run("upload", "password is wrong", b"6", repository={"password": "other"})
         with small_disk(s.root / "small") as small:
             s.run("download", "too full", place=small, snapshot=newest[:6])

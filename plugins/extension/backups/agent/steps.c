@@ -621,10 +621,10 @@ struct bk_step *bk_step_begin(struct bk_scratch *scratch,
         const char *name;
         step_phase begin;
     } steps[] = {
-        {"copy", begin_copy},     {"dump", begin_dump},    {"receive", begin_receive},
-        {"upload", begin_upload}, {"forget", run_plainly}, {"download", begin_download},
-        {"adopt", begin_adopt},   {"clean", begin_clean},  {"stamp", begin_stamp},
-        {"carry", begin_carry},   {"extract", run_plainly}};
+        {"copy", begin_copy},     {"dump", begin_dump},     {"receive", begin_receive},
+        {"upload", begin_upload}, {"forget", run_plainly},  {"download", begin_download},
+        {"adopt", begin_adopt},   {"clean", begin_clean},   {"stamp", begin_stamp},
+        {"carry", begin_carry},   {"extract", run_plainly}, {"delete", run_plainly}};
     struct bk_step *s = PLUG_NEW(struct bk_step);
     *s = (struct bk_step){.scratch = scratch,
                           .agent = scratch->agent,

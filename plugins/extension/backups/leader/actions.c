@@ -80,7 +80,7 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
     enum bk_plan plan = o->machine.plan;
     const char *host = plug_get_text(home, HOME.host);
     struct plug_retention kept;
-    if (plan == BK_TRIAL ||
+    if (plan == BK_TRIAL || plan == BK_DELETION ||
         (plan == BK_RESTORE && (home == NULL || plug_get_flag(home, HOME.lost)))) {
         return 0;
     }
@@ -195,7 +195,7 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
                (m->plan == BK_MOVE &&
                 bk_coverage_check_move(o->env, r, FACT(o, volumes), &err) < 0)) {
         fail_action(o, "%s", err.text);
-    } else if (m->plan != BK_MOVE && !bk_coverage_has_data(FACT(o, volumes))) {
+    } else if (m->plan < BK_MOVE && !bk_coverage_has_data(FACT(o, volumes))) {
         fail_action(o,
                     "the instance has no volume for data, and a backup holds no path of "
                     "the host. Move the data into a named volume, or remove 'backup'");
@@ -316,6 +316,15 @@ static void place_trial(struct bk_operation *o)
     }
     set_target(o, best);
     answer_status(o, best != NULL ? 0 : MU_E_CONFLICT, "no host takes tasks");
+}
+
+static void place_deletion(struct bk_operation *o)
+{
+    json_auto_t *agents = bk_agents(o->env, NULL);
+    const json_t *agent =
+        bk_origin_agent(o->env, plug_get_text(o->record, OPERATION.app), agents);
+    set_target(o, agent);
+    answer_status(o, agent != NULL ? 0 : MU_E_CONFLICT, "no host takes tasks");
 }
 
 static void take_place(struct bk_operation *o, const struct mu_command_result *result)
@@ -625,6 +634,12 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
                          plug_share(policy, POLICY.keep), ORDER.spare.key,
                          plug_share(o->ledger, LEDGER.proven));
     }
+    if (action == BK_DELETE) {
+        return json_pack("{s:s,s:s,s:o*,s:b}", ORDER.step.key, "delete",
+                         ORDER.snapshot.key, plug_get_text(r, OPERATION.named),
+                         ORDER.spare.key, plug_share(o->ledger, LEDGER.proven),
+                         ORDER.force.key, plug_get_flag(r, OPERATION.force));
+    }
     if (action == BK_RECEIVE) {
         return json_pack("{s:s,s:O}", ORDER.step.key, "receive", ORDER.ticket.key,
                          FACT(o, ticket));
@@ -675,7 +690,7 @@ static void send_step(struct bk_operation *o, enum bk_action action)
     struct mu_error err;
     enum bk_plan plan = o->machine.plan;
     if (plug_has_text(r, OPERATION.work, "") ||
-        (action == BK_CLEAN_SOURCE && (plan == BK_TRIAL || plan == BK_RESTORE))) {
+        (action == BK_CLEAN_SOURCE && plan >= BK_TRIAL && plan != BK_MOVE)) {
         answer_with(o, BK_SUCCEEDED);
         return;
     }
@@ -690,7 +705,8 @@ static void send_step(struct bk_operation *o, enum bk_action action)
                                   : json_incref(volumes));
     plug_set(order, ORDER.keepSeconds,
              json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
-    if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD) &&
+    if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD ||
+         action == BK_DELETE) &&
         json_object_set_new(order, ORDER.repository.key, open_repository(o, &err)) < 0) {
         fail_action(o, "%s", err.text);
         return;
@@ -770,6 +786,8 @@ void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *h
                json_array_size(plug_get(o->start.home, HOME.volumes)) == 0) {
         /* The new home has found no room, so no task can have seen the data. */
         answer_with(o, BK_SUCCEEDED);
+    } else if (action == BK_PLACE && o->machine.plan == BK_DELETION) {
+        place_deletion(o);
     } else if (action == BK_CHECK) {
         run_check(o);
     } else if (action == BK_SWITCH && o->machine.plan == BK_RESTORE) {

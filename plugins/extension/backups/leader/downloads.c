@@ -95,27 +95,6 @@ static void send_download_step(struct bk_download *d, json_t *order)
     }
 }
 
-/* A host that has the app's data learns no new password. Otherwise the largest disk
- * serves. */
-static const json_t *
-choose_download_agent(const struct bk_env *env, const char *app, const json_t *agents)
-{
-    size_t i;
-    const json_t *agent, *best = NULL;
-    json_auto_t *homes = bk_homes(env, app);
-    json_array_foreach (agents, i, agent) {
-        if (bk_find(homes, HOME.agent, plug_get_text(agent, AGENT.id)) != NULL) {
-            return agent;
-        }
-        if (plug_get_flag(agent, AGENT.open) &&
-            (best == NULL || plug_get_number(agent, AGENT.freeMilli) >
-                                 plug_get_number(best, AGENT.freeMilli))) {
-            best = agent;
-        }
-    }
-    return best;
-}
-
 /* ---- routes ---- */
 
 static int
@@ -171,7 +150,7 @@ on_new_download(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     }
     struct mu_error err = {.code = MU_E_CONFLICT, .text = "No host takes tasks"};
     json_auto_t *agents = bk_agents(env, NULL);
-    const json_t *agent = choose_download_agent(env, app, agents);
+    const json_t *agent = bk_origin_agent(env, app, agents);
     json_t *repository =
         agent != NULL && check_download_count(env, app, &err) == 0
             ? repository_of_backup(env, app, strcmp(backup, "latest") == 0 ? "" : backup,

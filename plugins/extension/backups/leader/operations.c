@@ -22,24 +22,25 @@ enum {
 
 /* An action without a name leaves the state as it is. */
 static const char *const state_names[BK_END + 1] = {
-    [BK_AWAIT_TURN] = "waiting",
-    [BK_AWAIT_HOSTS] = "waiting",
-    [BK_PLACE] = "reserving",
-    [BK_COPY] = "copying",
-    [BK_COPY_FROZEN] = "copying",
-    [BK_DUMP] = "dumping",
-    [BK_COPY_DUMP] = "copying",
-    [BK_HOLD] = "stopping",
-    [BK_COPY_STOPPED] = "final copy",
-    [BK_UPLOAD] = "uploading",
-    [BK_PRUNE] = "pruning",
-    [BK_DOWNLOAD] = "downloading",
-    [BK_CHECK] = "checking",
-    [BK_SWITCH] = "switching",
-    [BK_AWAIT_START] = "starting",
-    [BK_CALL_OFF] = "going back",
-    [BK_AWAIT_BORROWERS] = "starting",
+    [BK_AWAIT_TURN] = "waiting",      [BK_AWAIT_HOSTS] = "waiting",
+    [BK_PLACE] = "reserving",         [BK_COPY] = "copying",
+    [BK_COPY_FROZEN] = "copying",     [BK_DUMP] = "dumping",
+    [BK_COPY_DUMP] = "copying",       [BK_HOLD] = "stopping",
+    [BK_COPY_STOPPED] = "final copy", [BK_UPLOAD] = "uploading",
+    [BK_PRUNE] = "pruning",           [BK_DOWNLOAD] = "downloading",
+    [BK_CHECK] = "checking",          [BK_DELETE] = "pruning",
+    [BK_SWITCH] = "switching",        [BK_AWAIT_START] = "starting",
+    [BK_CALL_OFF] = "going back",     [BK_AWAIT_BORROWERS] = "starting",
 };
+
+static const char *noun_of(const struct bk_operation *o)
+{
+    if (o->machine.plan == BK_DELETION) {
+        return "deletion of a backup";
+    }
+    return o->machine.plan == BK_TRIAL ? "test restore"
+                                       : plug_get_text(o->record, OPERATION.kind);
+}
 
 static const char *fault_text(const struct bk_operation *o)
 {
@@ -207,7 +208,7 @@ static bool has_turn(const struct bk_operation *o)
             plug_set(
                 o->facts, FACTS.note,
                 json_sprintf("it starts when the %s of %s has finished (operation %s)",
-                             other->machine.plan == BK_TRIAL ? "test restore" : kind,
+                             noun_of(other),
                              is_same ? "this instance" : "another instance on its host",
                              plug_get_text(other->record, OPERATION.id)));
             return false;
@@ -336,6 +337,22 @@ static bool tries_newest(const struct bk_operation *o)
     return strncmp(id, newest, strnlen(id, strlen(newest))) == 0;
 }
 
+/* The ledger must not vouch for a backup that is gone. */
+static void note_deletion(json_t *ledger, const char *id)
+{
+    const json_t *left = plug_get(ledger, LEDGER.backups);
+    if (plug_has_text(ledger, LEDGER.proven, id) &&
+        bk_find(left, BACKUP.id, id) == NULL) {
+        plug_set(ledger, LEDGER.proven, NULL);
+        if (plug_get_flag(plug_get(ledger, LEDGER.trial), OUTCOME.ok)) {
+            plug_set(ledger, LEDGER.trial, NULL);
+        }
+    }
+    if (json_array_size(left) == 0) {
+        plug_set(ledger, LEDGER.last, NULL);
+    }
+}
+
 static void note_result(struct bk_operation *o, const json_t *homes)
 {
     const json_t *r = o->end;
@@ -357,6 +374,8 @@ static void note_result(struct bk_operation *o, const json_t *homes)
         if (is_ok && !bk_sizes_have_shrunk(o->ledger)) {
             plug_set(o->ledger, LEDGER.proven, plug_share(r, OPERATION.backup));
         }
+    } else if (o->machine.plan == BK_DELETION) {
+        note_deletion(o->ledger, plug_get_text(r, OPERATION.named));
     } else if (o->machine.plan == BK_MOVE &&
                (is_ok || o->machine.fault == BK_BORROWER_DOWN)) {
         /* The data is the same, so its schedule and its proof still hold. */
@@ -379,11 +398,9 @@ static void tell_end(const struct bk_operation *o)
     const char *app = plug_get_text(o->record, OPERATION.app);
     /* The reason of a step may quote a user's command. */
     bool has_reason = !is_ok && o->machine.fault != BK_STEP_FAILED;
-    mu_auto_free char *text =
-        mu_xasprintf("The %s of %s %s%s%s.",
-                     is_trial ? "test restore" : plug_get_text(o->record, OPERATION.kind),
-                     app, is_ok ? "is done" : "has failed", has_reason ? ": " : "",
-                     has_reason ? fault_text(o) : "");
+    mu_auto_free char *text = mu_xasprintf(
+        "The %s of %s %s%s%s.", noun_of(o), app, is_ok ? "is done" : "has failed",
+        has_reason ? ": " : "", has_reason ? fault_text(o) : "");
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     struct mu_notice n = {sizeof(n), "backup", text, app, .command = command};
     n.is_urgent = is_routine && !json_is_false(plug_get(before, OUTCOME.ok)) &&
@@ -600,6 +617,7 @@ void bk_operations_add(struct bk_env *env, json_t *record, bool is_fresh)
                     plug_has_text(record, OPERATION.kind, "move")      ? BK_MOVE
                     : plug_has_text(record, OPERATION.kind, "restore") ? BK_RESTORE
                     : plug_has_text(record, OPERATION.kind, "verify")  ? BK_TRIAL
+                    : plug_has_text(record, OPERATION.kind, "delete")  ? BK_DELETION
                                                                        : BK_BY_FREEZE,
                     (uint32_t)plug_get_number(record, OPERATION.attempts));
     o->machine.is_fresh = is_fresh;

@@ -81,3 +81,28 @@ json_t *bk_origin_ledger(const struct bk_env *env, const json_t *record)
     return json_object_get(env->leader->ledgers,
                            plug_get_text(record, OPERATION.ofLedger));
 }
+
+uint32_t bk_origin_number(const json_t *record)
+{
+    const char *dot = strrchr(plug_get_text(record, OPERATION.ofLedger), '.');
+    return dot != NULL ? (uint32_t)strtoul(dot + 1, NULL, 10) : 0;
+}
+
+const json_t *
+bk_origin_agent(const struct bk_env *env, const char *app, const json_t *agents)
+{
+    size_t i;
+    const json_t *agent, *best = NULL;
+    json_auto_t *homes = bk_homes(env, app);
+    json_array_foreach (agents, i, agent) {
+        if (bk_find(homes, HOME.agent, plug_get_text(agent, AGENT.id)) != NULL) {
+            return agent;
+        }
+        if (plug_get_flag(agent, AGENT.open) &&
+            (best == NULL || plug_get_number(agent, AGENT.freeMilli) >
+                                 plug_get_number(best, AGENT.freeMilli))) {
+            best = agent;
+        }
+    }
+    return best;
+}

@@ -19,7 +19,7 @@
 #include "rights/walls.h"
 #include "targets/targets.h"
 
-enum { WISH_BYTES_MAX = 8192 };
+enum { WISH_BYTES_MAX = 8192, SHORT_ID_LEN = 8 };
 
 /* One request. */
 struct call {
@@ -42,6 +42,7 @@ static bool may_order(const struct call *c, const json_t *wish, const char *app)
     /* An accepted size lets the last backups with the data go. */
     bool replaces = plug_has_text(wish, WISH.kind, "restore") ||
                     plug_has_text(wish, WISH.kind, "move") ||
+                    plug_has_text(wish, WISH.kind, "delete") ||
                     plug_get_flag(wish, WISH.acceptSize);
     const char *lacking = !is_allowed(c, MU_ACTION_CHANGE_APPS, app) ? "change_apps"
                           : replaces && !is_allowed(c, MU_ACTION_RESTORE_VOLUMES, app)
@@ -394,9 +395,10 @@ static const char *useless_member(const json_t *wish, const char *kind)
 {
     const struct {
         const char *key, *kinds;
-    } members[] = {{WISH.backup.key, "verify restore"},
+    } members[] = {{WISH.backup.key, "verify restore delete"},
+                   {WISH.instance.key, "backup verify restore move"},
                    {WISH.node.key, "verify restore move"},
-                   {WISH.force.key, "restore move"},
+                   {WISH.force.key, "restore move delete"},
                    {WISH.acceptSize.key, "backup"},
                    {WISH.of.key, "restore"},
                    {WISH.parts.key, "restore"},
@@ -453,15 +455,20 @@ static int check_wish(json_t *wish, struct mu_error *err)
     }
     bool reads = strcmp(kind, "restore") == 0 || strcmp(kind, "verify") == 0;
     bool saves = strcmp(kind, "backup") == 0;
-    if (!reads && !saves && strcmp(kind, "move") != 0) {
+    bool deletes = strcmp(kind, "delete") == 0;
+    if (!reads && !saves && !deletes && strcmp(kind, "move") != 0) {
         return mu_fail(err, MU_E_INVALID,
-                       "'kind' must be backup, verify, restore or move");
+                       "'kind' must be backup, verify, restore, move or delete");
     }
     const char *useless = useless_member(wish, kind);
     if (useless != NULL) {
         return mu_fail(err, MU_E_INVALID, "A %s takes no '%s'", kind, useless);
     }
     size_t digits = backup != NULL ? strspn(backup, "0123456789abcdef") : 0;
+    if (deletes && digits != SHORT_ID_LEN) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'backup' must be a whole id that 'muster volume backups' shows");
+    }
     return backup == NULL || strcmp(backup, "latest") == 0 ||
                    (digits >= 4 && digits <= 64 && backup[digits] == '\0')
                ? 0
@@ -735,6 +742,38 @@ static json_t *make_records(const struct call *c,
     return json_incref(records);
 }
 
+static json_t *make_deletion(const struct call *c, json_t *wish, struct mu_error *err)
+{
+    /* After a failover, such a master would take the record for a backup. */
+    if (plug_has_older_master(c->env->core, "0.7.0")) {
+        (void)mu_fail(err, MU_E_CONFLICT, "Upgrade all masters to version 0.7.0 first");
+        return NULL;
+    }
+    /* The app may be deleted, so the ledger stands for its home. */
+    json_auto_t *homes = json_pack("[{s:s}]", HOME.app.key, c->app);
+    plug_set(wish, WISH.of, bk_string(c->app));
+    json_auto_t *records = make_records(c, wish, homes, err);
+    if (records == NULL) {
+        return NULL;
+    }
+    json_t *r = json_array_get(records, 0);
+    plug_set(r, OPERATION.number, json_integer(bk_origin_number(r)));
+    plug_set(json_array_get(homes, 0), HOME.number, plug_share(r, OPERATION.number));
+    return check_queue(c, wish, homes, err) == 0 ? json_incref(records) : NULL;
+}
+
+static json_t *
+make_operations(const struct call *c, json_t *wish, json_t *homes, struct mu_error *err)
+{
+    int rc = resolve_wish(c, wish, homes, err);
+    rc = rc < 0 ? rc : check_queue(c, wish, homes, err);
+    if (rc == 0 && plug_get_flag(wish, WISH.dryRun) &&
+        plug_has_text(wish, WISH.kind, "restore")) {
+        rc = check_not_dropped(c, homes, err);
+    }
+    return rc == 0 ? make_records(c, wish, homes, err) : NULL;
+}
+
 /* The person gets the origin's data, and so needs the same rights there. */
 static bool may_take_origin(const struct call *c, json_t *wish)
 {
@@ -791,13 +830,9 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         bk_refuse(arg, x, 503, "The leader has not loaded the apps. Try again.");
         return;
     }
-    int rc = resolve_wish(&c, wish, homes, &err);
-    rc = rc < 0 ? rc : check_queue(&c, wish, homes, &err);
-    if (rc == 0 && plug_get_flag(wish, WISH.dryRun) &&
-        plug_has_text(wish, WISH.kind, "restore")) {
-        rc = check_not_dropped(&c, homes, &err);
-    }
-    json_auto_t *records = rc == 0 ? make_records(&c, wish, homes, &err) : NULL;
+    json_auto_t *records = plug_has_text(wish, WISH.kind, "delete")
+                               ? make_deletion(&c, wish, &err)
+                               : make_operations(&c, wish, homes, &err);
     if (records == NULL) {
         bk_refuse(arg, x, err.code == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
         return;

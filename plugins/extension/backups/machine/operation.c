@@ -16,6 +16,7 @@ static const enum bk_action plans[][13] = {
                     BK_AWAIT_QUIET, BK_SWITCH},
     [BK_MOVE] = {BK_PLACE, BK_STORE, BK_FETCH, BK_RECEIVE, BK_COPY, BK_PLACE, BK_HOLD,
                  BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH},
+    [BK_DELETION] = {BK_PLACE, BK_STORE, BK_DELETE},
 };
 /* After the download, a restore copies what the backup lacks, as a move would. */
 static const enum bk_action carrying[] = {
@@ -107,7 +108,8 @@ static enum bk_fault find_fault(const struct bk_machine *m, const struct bk_view
         return BK_CANCELLED;
     }
     /* A complete copy is worth saving, whatever has become of the instance. */
-    if (v->is_home_changed && m->plan != BK_TRIAL && at != BK_UPLOAD && at != BK_PRUNE) {
+    if (v->is_home_changed && m->plan != BK_TRIAL && m->plan != BK_DELETION &&
+        at != BK_UPLOAD && at != BK_PRUNE) {
         return BK_HOME_CHANGED;
     }
     if (at == BK_BEGIN && !m->is_busy && m->attempts >= BK_ATTEMPTS_MAX) {

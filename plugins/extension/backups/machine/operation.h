@@ -1,4 +1,5 @@
-/* The order of the steps of one operation: a backup, a trial, a restore or a move.
+/* The order of the steps of one operation: a backup, a trial, a restore, a move, or the
+ * deletion of a backup.
  *
  * The machine is pure. Its driver calls bk_machine_next() regularly and after each
  * answer, does the action, and reports its end with bk_machine_answer(). A new action
@@ -20,6 +21,7 @@ enum bk_plan {
     BK_TRIAL,
     BK_RESTORE,
     BK_MOVE,
+    BK_DELETION,
 };
 
 enum bk_action {
@@ -56,6 +58,7 @@ enum bk_action {
     BK_DOWNLOAD,
     BK_ADOPT,
     BK_COMPARE, /* fails unless the volumes are as BK_ADOPT has left them */
+    BK_DELETE,
     BK_CLEAN_TARGET,
     BK_END, /* the operation is over, and `fault` says how */
 };

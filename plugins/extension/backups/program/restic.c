@@ -1,5 +1,5 @@
-/* See restic.h. Agents order upload, forget, download and extract. The leader orders
- * check, save and recover, for the repository `cluster`.
+/* See restic.h. Agents order upload, forget, delete, download and extract. The leader
+ * orders check, save and recover, for the repository `cluster`.
  *
  * A snapshot has one folder with *parts*: volumes/NAME, or muster/state and
  * muster/pushed_images. Its tags have the size of each part. restic also writes a
@@ -143,11 +143,12 @@ static int expect_latest(struct step *s, const char *id)
     const json_t *latest = latest_of(s, s->r.origin);
     return has_id(latest, id)
                ? 0
-               : mu_fail(s->err, MU_E_CONFLICT,
-                         "the earlier backup %s is dated %.19s, and hides the new one: "
-                         "set the hosts' clocks, or remove it with 'restic forget'",
-                         plug_get_text(latest, SNAPSHOT.short_id),
-                         plug_get_text(latest, SNAPSHOT.time));
+               : mu_fail(
+                     s->err, MU_E_CONFLICT,
+                     "the earlier backup %s is dated %.19s, and hides the new one: "
+                     "set the hosts' clocks, or delete it with 'muster volume forget'",
+                     plug_get_text(latest, SNAPSHOT.short_id),
+                     plug_get_text(latest, SNAPSHOT.time));
 }
 
 static int read_list(struct step *s, json_t **out)
@@ -650,7 +651,7 @@ static int run_with_any_cache(struct step *s, const char *const *words)
 static int prune_without_space(struct step *s, const json_t *ids)
 {
     const char *const *drop_whole = WORDS("prune", "--quiet", "--max-repack-size=0");
-    child_note(NULL, "frees space on the full target");
+    child_note(NULL, "frees space on the target");
     reserve_release(&s->r);
     int rc = json_array_size(ids) == 0
                  ? 0
@@ -726,6 +727,48 @@ static int forget(struct step *s)
         plug_get_text(s->result, RESULT.snapshot); /* in the step `save` */
     rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
     return rc < 0 || json_array_size(ids) == 0 ? rc : prune(s, ids);
+}
+
+static int check_deletable(struct step *s, const json_t *snapshot)
+{
+    const char *id = plug_get_text(snapshot, SNAPSHOT.short_id);
+    if (!is_from(snapshot, s->r.origin)) {
+        return mu_fail(s->err, MU_E_CONFLICT, "the backup %s belongs to another cluster",
+                       id);
+    }
+    bool is_proven = has_id(snapshot, plug_get_text(s->order, ORDER.spare));
+    if (plug_get_flag(s->order, ORDER.force) ||
+        (!is_proven && snapshot != latest_of(s, s->r.origin))) {
+        return 0;
+    }
+    return mu_fail(s->err, MU_E_CONFLICT,
+                   "%s is %s. To delete it anyway, add --allow-data-loss", id,
+                   is_proven ? "the last backup that has passed a test restore"
+                             : "the newest backup");
+}
+
+/* Delete the order's `snapshot`. If it is gone, an earlier attempt may still have left
+ * its data. */
+static int delete_named(struct step *s)
+{
+    json_auto_t *ids = json_array();
+    int rc = list_snapshots(s);
+    for (size_t i = json_array_size(s->snapshots); rc == 0 && i-- > 0;) {
+        const json_t *one = json_array_get(s->snapshots, i);
+        if (has_id(one, plug_get_text(s->order, ORDER.snapshot))) {
+            rc = check_deletable(s, one);
+            (void)json_array_append(ids, plug_get(one, SNAPSHOT.id));
+            (void)json_array_remove(s->snapshots, i);
+        }
+    }
+    if (rc == 0 && json_array_size(ids) > 1) {
+        rc = mu_fail(s->err, MU_E_CONFLICT, "several backups have this id");
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    s->has_deleted = true;
+    return json_array_size(ids) > 0 ? prune(s, ids) : prune_without_space(s, ids);
 }
 
 /* Remove the parts of failed uploads, and the backups that may go. Returns false if that
@@ -1015,7 +1058,7 @@ int restic_step(const json_t *order, json_t *result, struct mu_error *err)
     } steps[] = {{"upload", upload, false},     {"forget", forget, false},
                  {"download", download, false}, {"extract", extract, false},
                  {"check", check, true},        {"save", save, false},
-                 {"recover", recover, true}};
+                 {"recover", recover, true},    {"delete", delete_named, false}};
     for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
         if (strcmp(steps[i].name, plug_get_text(order, ORDER.step)) != 0) {
             continue;

@@ -14,7 +14,7 @@ import { RestoreBackup, SetUpBackups } from "./dialogs";
 type Operation = BackupList["operations"][number];
 
 const FIRST_SHOWN = 3;
-const NOUNS: Record<string, string> = { backup: "backup", verify: "test restore", restore: "restore", move: "move" };
+const NOUNS: Record<string, string> = { backup: "backup", verify: "test restore", restore: "restore", move: "move", delete: "deletion of a backup" };
 const isRunning = ({ state }: Operation) => state !== "done" && state !== "failed";
 
 function Progress({ operation: o }: { operation: Operation }) {
