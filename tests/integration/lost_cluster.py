@@ -49,8 +49,8 @@ class Steps:
         check(not any(secret in said for secret in ("the-password", "the-key-id", "the-secret")), "no secret is shown", said)
         return last
 
-    def restic(self, *words, **kw):
-        return subprocess.Popen(["restic", "--no-cache", "-q", "-r", self.path, *words], env={**os.environ, "RESTIC_PASSWORD": "the-password"}, **kw)
+    def restic(self, *words, prefix=(), **kw):
+        return subprocess.Popen([*prefix, "restic", "--no-cache", "-q", "-r", self.path, *words], env={**os.environ, "RESTIC_PASSWORD": "the-password"}, **kw)
 
 
 @contextlib.contextmanager
@@ -155,6 +155,32 @@ def a_full_target_heals():
         check((s.volume / "file").read_bytes() == data and s.restic("check", "--read-data").wait() == 0, "the backups are whole")
 
 
+def a_lock_gives_way_only_if_its_holder_is_gone():
+    """A new namespace stands for a new boot, in which another program has the holder's pid."""
+    @contextlib.contextmanager
+    def exclusive_lock(prefix=()):
+        with s.restic("key", "passwd", prefix=prefix, stdin=subprocess.PIPE) as holder:
+            try:
+                wait(lambda: list((s.path / "locks").glob("?" * 64)), "restic has a lock")
+                yield
+            finally:
+                holder.kill()
+
+    boot = ["unshare", "--pid", "--mount-proc", "--kill-child"]
+    with tempfile.TemporaryDirectory() as folder:
+        s = Steps(pathlib.Path(folder))
+        (s.target / "cluster").mkdir(parents=True)
+        (s.target / "cluster/config").touch()
+        s.run("upload", data=b"1")
+        with exclusive_lock():
+            s.run("upload", "is locked", b"2")
+        s.run("upload", data=b"3")
+        with exclusive_lock(boot):
+            pass
+        s.run("upload", "is locked", b"4", prefix=[*boot, "--uts", "sh", "-c", 'hostname other && exec "$0"'])
+        s.run("upload", data=b"5", prefix=boot)
+
+
 def a_stopped_step_leaves_no_lock():
     """Another host could not tell that the lock is dead, and would wait for 30 minutes."""
     with tempfile.TemporaryDirectory() as folder, sftp_server(pathlib.Path(folder, "sftp")):
@@ -254,4 +280,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
     cluster.use_cheaper_programs()
-    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, a_full_target_heals, a_stopped_step_leaves_no_lock, everything_comes_back_from_the_target)
+    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, a_full_target_heals, a_lock_gives_way_only_if_its_holder_is_gone,
+                 a_stopped_step_leaves_no_lock, everything_comes_back_from_the_target)

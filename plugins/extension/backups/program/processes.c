@@ -30,6 +30,7 @@ bool processes_read(int pid, struct process *out)
                             .session = (int)field[6],
                             .state = state,
                             .is_ssh = strstr(text, " (ssh) ") != NULL,
+                            .is_restic = strstr(text, "restic") != NULL,
                             .cpu_ticks = field[14] + field[15],
                             .start_ticks = field[22]};
     return true;

@@ -9,7 +9,7 @@
 struct process {
     int pid, parent, session;
     char state;
-    bool is_ssh;
+    bool is_ssh, is_restic;
     uint64_t cpu_ticks, start_ticks;
 };
 

@@ -12,6 +12,7 @@
 #include "kit/tree.h"
 #include "parts.h"
 #include "program/child.h"
+#include "program/locks.h"
 #include "program/scratch.h"
 
 enum { FIRST_SILENCE_MS = 60000 };
@@ -303,6 +304,24 @@ static int explain(struct repository *r, int status, struct mu_error *err)
                    (int)(end - at), at);
 }
 
+/* Is the only lock an exclusive one whose holder is gone? Such a lock blocks backups. It
+ * also keeps other locks from appearing, so `unlock --remove-all` removes no live one. */
+static bool has_only_dead_lock(struct repository *r)
+{
+    enum { ID_LEN = 64 };
+    struct mu_error ignored; /* the plain `unlock` follows */
+    if (run_once(r, WORDS("list", "locks", "--no-lock"), NULL, &ignored) != 0 ||
+        r->output.len != ID_LEN + 1) {
+        return false;
+    }
+    mu_auto_free char *id = mu_xstrndup(r->output.data, ID_LEN);
+    if (run_once(r, WORDS("cat", "lock", id, "--no-lock"), NULL, &ignored) != 0) {
+        return false;
+    }
+    json_auto_t *lock = json_loads(mu_buf_str(&r->output), 0, NULL);
+    return plug_get_flag(lock, RESTIC_LOCK.exclusive) && locks_holder_is_gone(lock);
+}
+
 int repository_run(struct repository *r,
                    const char *const *words,
                    const json_t *more,
@@ -313,7 +332,8 @@ int repository_run(struct repository *r,
      * renewed for 30 minutes. Pruning beside a live writer would destroy its data. */
     if (status > 0 && r->snapshot[0] == '\0' &&
         strstr(mu_buf_str(&r->errors), "already locked") != NULL) {
-        status = run_once(r, WORDS("unlock"), NULL, err);
+        status = run_once(
+            r, WORDS("unlock", has_only_dead_lock(r) ? "--remove-all" : NULL), NULL, err);
         status = status != 0 ? status : run_once(r, words, more, err);
     }
     return status == 0 ? 0 : explain(r, status, err);
