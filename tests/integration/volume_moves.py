@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import pathlib
 import re
 import shlex
 import subprocess
@@ -223,6 +224,30 @@ def a_volume_leaves_a_full_disk():
         c.wait_rows("new")
 
 
+def a_volume_that_has_filled_its_host_is_removed_after_its_move():
+    c = Hosts()
+    disk = c.dir / "old"
+    disk.mkdir()
+    c.processes[0].args += ["--supplies_disk_percent=90", "--supplies_interval=100ms"]
+    c.hosts["old"].prefix = ("unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o size=16m none {disk} && exec "$@"', "sh")
+    c.hosts["old"].args.append("--disk_watch_interval=1secs")
+    with c:
+        c.accepted("POST", "/v2/apps", database(c))
+        c.join()
+        wait(lambda: (c.dir / "db.rows").exists() and (c.dir / "db.rows").read_text(), "the first row is written")
+        inside = pathlib.Path(f"/proc/{c.hosts['old'].popen.pid}/root{disk}")
+        [volume] = inside.glob("volumes/roles/*/db*")
+        (volume / "table").write_bytes(b"x" * (13 << 20))
+        wait(lambda: (inside / "reserve").exists() and (inside / "reserve").stat().st_size, "the agent has a reserve")
+        subprocess.run(["sh", "-c", 'yes >>"$0"', volume / "table"], capture_output=True)
+        wait(lambda: any(not a["resources"].get("cpus") for a in request(c.port, "GET", "/state")[2]["slaves"]), "the agent has withdrawn its resources")
+        size = (volume / "table").stat().st_size
+        check((inside / "reserve").exists(), "the running task does not get the reserve")
+        end(c, begin(c, "move"))
+        wait(lambda: os.statvfs(inside).f_bavail > os.statvfs(inside).f_blocks / 2, "the old copy is gone", 180)
+        check([p.stat().st_size for p in c.dir.glob("new/volumes/roles/*/db*/table")] == [size], "the new host has the data")
+
+
 def service(name, own, *shared):
     """Like the translation of a Compose service, which writes the file `row` into each empty volume."""
     return {"id": f"/shop/{name}", "cpus": 0.1, "mem": 32, "compose": {"service": name}, **owner(*own),
@@ -404,5 +429,6 @@ def more_instances_are_announced():
 if __name__ == "__main__":
     main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
          a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced,
+         a_volume_that_has_filled_its_host_is_removed_after_its_move,
          commands_take_projects_services_and_names, new_volumes_avoid_a_nearly_full_disk,
          *cluster.if_long(a_restore_is_done_when_the_service_is_ready, data_under_a_former_key_is_not_mistaken, a_retired_owner_is_verified_only_like_its_own_group))

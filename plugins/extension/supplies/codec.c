@@ -228,3 +228,17 @@ struct sup_disk_health sup_disk_health_parse(const char *text)
     return (struct sup_disk_health){json_is_true(json_object_get(json, "writing")),
                                     json_is_true(json_object_get(json, "reliable"))};
 }
+
+json_t *sup_question_encode(enum sup_reserve_order reserve)
+{
+    return json_pack("{s:i}", "reserve", (int)reserve);
+}
+
+enum sup_reserve_order sup_question_parse(const char *body, size_t len)
+{
+    json_auto_t *json = json_loadb(body, len, 0, NULL);
+    json_int_t reserve = json_integer_value(json_object_get(json, "reserve"));
+    return reserve == SUP_RESERVE_KEEP || reserve == SUP_RESERVE_RELEASE
+               ? (enum sup_reserve_order)reserve
+               : SUP_RESERVE_LEAVE;
+}

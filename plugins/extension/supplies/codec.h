@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "report.h"
+#include "reserve.h"
 
 /* One line, with its end. The caller frees it. */
 char *sup_report_encode(const struct sup_report *r);
@@ -21,5 +22,9 @@ struct sup_disk_health {
 };
 json_t *sup_disk_health_encode(struct sup_disk_health health);
 struct sup_disk_health sup_disk_health_parse(const char *text);
+
+/* The body of the leader's question to an agent. */
+json_t *sup_question_encode(enum sup_reserve_order reserve);
+enum sup_reserve_order sup_question_parse(const char *body, size_t len);
 
 #endif

@@ -143,10 +143,11 @@ static void on_agent_line(void *arg, const json_t *line, bool is_last)
     }
 }
 
-static void ask_agent(struct sup_member *m, const char *id)
+static void
+ask_agent(struct sup_member *m, const char *id, enum sup_reserve_order reserve)
 {
     const struct sup_meter *meter = m->all->meter;
-    json_auto_t *body = json_object();
+    json_auto_t *body = sup_question_encode(reserve);
     const struct plug_order order = {.agent_id = id,
                                      .path = SUP_AGENT_PATH,
                                      .body = body,
@@ -275,10 +276,13 @@ static void continue_round(struct sup_members *all)
     int rc = core->read_next(all->reader, AGENTS_PER_TICK, on_agent_row, &visit);
     for (size_t i = 0; i < visit.due.count; i++) {
         const char *id = visit.due.v[i];
+        enum sup_reserve_order reserve =
+            all->reserve != NULL ? sup_reserve_choose(core, id) : SUP_RESERVE_LEAVE;
         if (plug_same_text(id, all->own_agent_id)) {
+            sup_reserve_obey(all->reserve, reserve);
             ask_self(mu_map_get(&all->agents, id));
         } else {
-            ask_agent(mu_map_get(&all->agents, id), id);
+            ask_agent(mu_map_get(&all->agents, id), id, reserve);
         }
     }
     mu_strings_release(&visit.due);

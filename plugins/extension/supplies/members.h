@@ -8,16 +8,18 @@
 
 #include "kit/master_calls.h"
 #include "measure.h"
+#include "reserve.h"
 #include "verdict.h"
 
 #define SUP_AGENT_PATH "/muster/supplies/agent"
 #define SUP_MASTER_PATH "/muster/supplies/master"
 
 struct sup_members {
-    /* The owner sets these three members of a zeroed struct. */
+    /* The owner sets the first members of a zeroed struct. */
     struct sup_meter *meter; /* it also has the host, the core and the jobs */
     uint64_t interval_ms;
     struct plug_calls calls;
+    struct sup_reserve *reserve; /* of this process; NULL: no agent shall keep one */
 
     struct mu_map agents, masters; /* id -> struct sup_member */
     struct sup_member *self;       /* the entry of this process; NULL: none yet */

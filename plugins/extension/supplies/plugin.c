@@ -24,6 +24,7 @@ struct supplies {
     struct sup_members members;
     struct sup_probe probe;
     struct sup_log_guard guard;
+    struct sup_reserve reserve;
     struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
     bool has_rules;                 /* a flag for masters was given */
     bool is_stopping;
@@ -66,14 +67,17 @@ static void on_question_to_agent(void *arg,
                                  struct mu_http_exchange *x,
                                  const struct mu_http_request *req)
 {
-    const struct supplies *s = arg;
+    struct supplies *s = arg;
     /* A person's request has the same peer, if the master has passed it on. */
     if (strncmp(req->peer, "master ", strlen("master ")) != 0 ||
         plug_hops_was_passed(req)) {
         plug_refuse(s->host, x, 403, "Only the leader may ask. Use 'muster node show'.");
-    } else {
-        on_question(arg, x, req);
+        return;
     }
+    if (!s->is_stopping) {
+        sup_reserve_obey(&s->reserve, sup_question_parse(req->body, req->body_len));
+    }
+    on_question(arg, x, req);
 }
 
 static void
@@ -154,7 +158,7 @@ static const struct mu_flag supplies_flags[] = {
      "then gives up leadership, if another can lead. 0secs disables this write test."},
     {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
      "For masters: report a problem for a disk if more than this percentage of its bytes "
-     "or inodes is used. 100 disables the check."},
+     "or inodes is used. 100 disables the check, and the agents' reserve file."},
     {"memory_percent", MU_FLAG_INT, 0, "90", NULL,
      "For masters: report a problem for a host if more than this percentage of its "
      "memory is used. With 100, only OOM kills are reported."},
@@ -196,6 +200,7 @@ static int supplies_create(const struct mu_host *host,
     s->host = host;
     s->jobs.host = host;
     s->guard.jobs = &s->jobs;
+    s->reserve.jobs = &s->jobs;
     s->probe = (struct sup_probe){.calls = {host, .jobs = &s->jobs},
                                   .stall.timeout_ms = timeout_ms};
     s->rules.disk_percent = (uint32_t)percent;
@@ -207,7 +212,9 @@ static int supplies_create(const struct mu_host *host,
                    mu_flags_is_set(values, "interval");
     s->meter = (struct sup_meter){
         .host = host, .jobs = &s->jobs, .measured_cb = on_measured, .arg = s};
-    s->members = (struct sup_members){.meter = &s->meter, .interval_ms = interval_ms};
+    s->members = (struct sup_members){.meter = &s->meter,
+                                      .interval_ms = interval_ms,
+                                      .reserve = percent < 100 ? &s->reserve : NULL};
     const char *const *dirs = NULL;
     size_t count = mu_flags_list(values, "dirs", &dirs);
     for (size_t i = 0; i < count; i++) {
@@ -225,6 +232,7 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
     s->probe.calls.core = core;
     s->guard.core = core;
+    s->reserve.core = core;
     s->probe.is_master = (roles & MU_ROLE_MASTER) != 0;
     plug_routes_init(&s->routes, s->host, core, roles);
     plug_openapi_add(s->host, "supplies", openapi_part);
