@@ -111,7 +111,7 @@ def only_whole_snapshots_count_and_failures_have_reasons():
         s.run("upload", "password is wrong", b"6", repository={"password": "other"})
         with small_disk(s.root / "small") as small:
             s.run("download", "too full", place=small, snapshot=newest[:6])
-            shutil.copytree(s.target, small / "t", ignore=shutil.ignore_patterns("data", "index", "snapshots"))
+            shutil.copytree(s.target, small / "t", ignore=shutil.ignore_patterns("data", "index", "snapshots", ".muster-reserve"))
             s.run("upload", "is full", big, repository={"url": str(small / "t")})
         pack = max((s.path / "data").glob("*/*"), key=lambda f: f.stat().st_size)
         pack.write_bytes(bytes(100) + pack.read_bytes()[100:])

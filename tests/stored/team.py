@@ -137,7 +137,7 @@ def make(folder, out):
     sets.HOME = folder
     sets.keep("master", out / "master", ["replicated_log/*.log", "pushed_images/*", "history.db*"])
     sets.keep("agent", out / "agent", ["meta/*", "containers/*/record", "volumes/**/*"])
-    sets.keep("target", out / "target", ["**/*"])
+    sets.keep("target", out / "target", ["cluster/**/*", "volumes/**/*"])
 
 
 if __name__ == "__main__":
