@@ -2,6 +2,7 @@
 #include "leader/origins.h"
 
 #include "kit/alloc.h"
+#include "kit/files.h"
 
 /* This undoes the naming of bk_ledger(). */
 json_t *bk_origin_of_ledger(const json_t *ledger)
@@ -85,7 +86,7 @@ json_t *bk_origin_ledger(const struct bk_env *env, const json_t *record)
 uint32_t bk_origin_number(const json_t *record)
 {
     const char *dot = strrchr(plug_get_text(record, OPERATION.ofLedger), '.');
-    return dot != NULL ? (uint32_t)strtoul(dot + 1, NULL, 10) : 0;
+    return dot != NULL ? (uint32_t)plug_scan_u64(&(const char *){dot + 1}) : 0;
 }
 
 const json_t *
