@@ -177,6 +177,28 @@ static void a_broken_log_stream_is_resumed_without_duplicates(void **state)
     assert_file(x, "stdout", "one\ntwo\n");
 }
 
+static void a_stream_that_falls_silent_after_a_burst_is_opened_again(void **state)
+{
+    struct fixture *x = *state;
+    const char *const resumed = FOLLOW "&since=1795501090.000000001";
+    char part[400] = "";
+    memset(part, 'x', sizeof(part) - 1);
+    follow(x);
+    struct mu_http_call *call = begin(x, FOLLOW);
+    send_frame(call, DKR_STDOUT, T1, "one\n");
+    for (int i = 0; i < 3; i++) {
+        fake_advance(&x->host, 3000);
+    }
+    assert_ptr_equal(fake_find(&x->host, FOLLOW), call);
+    for (int i = 0; i < 1500; i++) {
+        send_frame(call, DKR_STDOUT, T2, part);
+    }
+    for (int i = 0; i < 3; i++) {
+        fake_advance(&x->host, 3000);
+    }
+    (void)begin(x, resumed);
+}
+
 static void requests_to_an_unreachable_engine_are_retried_with_backoff(void **state)
 {
     struct fixture *x = *state;
@@ -522,6 +544,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(output_is_written_as_it_comes),
         TEST(a_broken_log_stream_is_resumed_without_duplicates),
+        TEST(a_stream_that_falls_silent_after_a_burst_is_opened_again),
         TEST(requests_to_an_unreachable_engine_are_retried_with_backoff),
         TEST(draining_is_reported_only_after_the_last_output_is_written),
         TEST(a_stream_that_does_not_end_is_not_waited_for_long),

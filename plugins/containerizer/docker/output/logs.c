@@ -34,6 +34,9 @@ enum {
     ENGINE_BUFFER_BYTES = 1000000,
     LATE_FOR_PIPES_MS = 3000,
     LATE_FOR_BUFFER_MS = 9000,
+    /* See on_stall_due(). */
+    STALL_MS = 3000,
+    BURST_BYTES = 512 * 1024,
     URL_PATH_MAX = 1024,
     API_OF_DOCKER_23 = 142,
 };
@@ -82,8 +85,11 @@ struct dkr_logs {
     uint64_t read_bytes;
     int64_t end_wall_ms;
     struct mu_timer *rest_timer; /* READ_REST_MS */
-    struct dkr_call *probe;      /* see yield_to_engine() */
-    uint64_t probe_ms;           /* when the last one was sent */
+    struct mu_timer *stall_timer;
+    uint64_t watched_bytes; /* read_bytes when stall_timer was started */
+    bool had_burst;         /* since the stream was last silent */
+    struct dkr_call *probe; /* see yield_to_engine() */
+    uint64_t probe_ms;      /* when the last one was sent */
     struct dkr_call *call;
     bool call_is_final;
     /* Begins the next try, or limits the wait for the end of the stream. */
@@ -399,6 +405,35 @@ static void yield_to_engine(struct dkr_logs *logs)
     }
 }
 
+static void watch_for_stall(struct dkr_logs *logs);
+
+/* If its log rotates twice in a burst, Docker before 23 can go on following a deleted
+ * file, and sends nothing more. So open the stream again when it falls silent after a
+ * burst. Other pauses do not count, because the engine decodes its whole log for that. */
+static void on_stall_due(void *arg)
+{
+    struct dkr_logs *logs = arg;
+    uint64_t bytes = logs->read_bytes - logs->watched_bytes;
+    logs->stall_timer = NULL;
+    if (bytes > 0) {
+        logs->had_burst = logs->had_burst || bytes >= BURST_BYTES;
+        watch_for_stall(logs);
+    } else if (logs->had_burst && logs->follows && !logs->drains) {
+        logs->had_burst = false;
+        drop_call(logs);
+        tick(logs);
+    }
+}
+
+static void watch_for_stall(struct dkr_logs *logs)
+{
+    if (logs->stall_timer == NULL) {
+        logs->watched_bytes = logs->read_bytes;
+        logs->stall_timer =
+            logs->host->timer_start(logs->host, STALL_MS, on_stall_due, logs);
+    }
+}
+
 static void on_data(void *arg, const char *data, size_t len)
 {
     struct dkr_logs *logs = arg;
@@ -406,6 +441,7 @@ static void on_data(void *arg, const char *data, size_t len)
     if (!dkr_engine_is_podman(logs->engine) &&
         dkr_engine_newest_version(logs->engine) < API_OF_DOCKER_23) {
         logs->demux.repeating_engine_ms = logs->host->wall_ms(logs->host);
+        watch_for_stall(logs);
     }
     dkr_demux_feed(&logs->demux, data, len);
     if (logs->demux.is_broken) {
@@ -718,6 +754,8 @@ void dkr_logs_stop(struct dkr_logs *logs)
     stop_rest_timer(logs);
     logs->host->timer_cancel(logs->host, logs->done_timer);
     logs->done_timer = NULL;
+    logs->host->timer_cancel(logs->host, logs->stall_timer);
+    logs->stall_timer = NULL;
     logs->follows = false;
     logs->drains = false;
 }
