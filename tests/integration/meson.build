@@ -242,6 +242,7 @@ scripts = [
     ['spreading', 300, 'root'],
     ['mount_snapshots', 600, 'root docker'],
     ['stock_confinement', 3600, 'root package long kernel', {'script': '../kernel/stock_confinement'}],
+    ['space_drills', 3000, 'root docker long drills'],
     ['stock_kernel', 3600, 'root package long kernel', {'script': '../kernel/stock_kernel'}],
     ['strangers', 300, 'root'],
     ['story', 600, 'root docker docker_28'],

@@ -42,7 +42,7 @@ class Site:
     def start(self):
         self.first.configure("init", "host1")
         self.processes["master"] = self.first.process("master", "--hostname=host1", "--ip=127.0.0.1")
-        wait(lambda: secure.port_answers(5050, self.first.dir / "config/secure/ca.pem"), "the master answers")
+        wait(self.answers, "the master answers")
         engine = ["--containerizers=docker,mesos", f"--docker_socket={cluster.DOCKER_SOCKET}"] if cluster.DOCKER_SOCKET else ["--containerizers=mesos"]
         for name, host in self.hosts.items():
             if host is not self.first:
@@ -50,6 +50,9 @@ class Site:
             self.processes[name] = host.process("agent", f"--hostname={name}", "--ip=127.0.0.1", f"--port=505{name[-1]}", f"--cgroups_root={self.root.name}-{name}",
                                                 "--resources=cpus:4;mem:8192;disk:20000", *engine)
         wait(lambda: len(self.json("node", "list")["nodes"]) == 3, "three agents have joined", every=0.3)
+
+    def answers(self):
+        return secure.port_answers(5050, self.first.dir / "config/secure/ca.pem")
 
     def run(self, *words, code=0):
         done = subprocess.run([cluster.MUSTER, *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400, env=self.first.env)
@@ -98,7 +101,8 @@ class Site:
 
 
 @contextlib.contextmanager
-def site():
+def site(disk_mb=None):
+    """With disk_mb, each agent has a disk of that size."""
     check(b"--inside" in pathlib.Path("/proc/1/cmdline").read_bytes(), "a wrapper such as with-dockerd has made private namespaces")
     with tempfile.TemporaryDirectory(prefix="muster-it-", ignore_cleanup_errors=True) as name:
         s = Site(pathlib.Path(name))
@@ -106,6 +110,9 @@ def site():
         (s.root / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in ADDRESSES.items()) + f"127.0.0.1 {socket.gethostname()}\n")
         run("mount", "--bind", s.root / "hosts", "/etc/hosts")
         try:
+            for host in s.hosts.values() if disk_mb else ():
+                (host.dir / "agent").mkdir(parents=True)
+                run("mount", "-t", "tmpfs", "-o", f"size={disk_mb}m,mode=755", "none", host.dir / "agent")
             s.start()
             yield s
         except BaseException:
