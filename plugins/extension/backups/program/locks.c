@@ -40,3 +40,11 @@ bool locks_holder_is_gone(const json_t *lock)
      */
     return p.state == 'Z' || (started_ms > locked_ms && !p.is_restic);
 }
+
+bool locks_is_recent(const json_t *lock)
+{
+    enum { RECENT_MS = 25 * 60 * 1000 };
+    int64_t locked_ms;
+    return mu_time_parse(plug_get_text(lock, RESTIC_LOCK.time), &locked_ms, NULL) >= 0 &&
+           clock_ms(CLOCK_REALTIME) - locked_ms < RECENT_MS;
+}

@@ -9,5 +9,7 @@
 
 /* `lock` is the output of `restic cat lock`. In doubt, the result is false. */
 bool locks_holder_is_gone(const json_t *lock);
+/* Will restic trust the lock for some more minutes? */
+bool locks_is_recent(const json_t *lock);
 
 #endif

@@ -305,7 +305,8 @@ static int explain(struct repository *r, int status, struct mu_error *err)
 }
 
 /* Is the only lock an exclusive one whose holder is gone? Such a lock blocks backups. It
- * also keeps other locks from appearing, so `unlock --remove-all` removes no live one. */
+ * also keeps other locks from appearing, so `unlock --remove-all` removes no live one.
+ * That holds only until another host may drop it as stale. */
 static bool has_only_dead_lock(struct repository *r)
 {
     enum { ID_LEN = 64 };
@@ -319,7 +320,8 @@ static bool has_only_dead_lock(struct repository *r)
         return false;
     }
     json_auto_t *lock = json_loads(mu_buf_str(&r->output), 0, NULL);
-    return plug_get_flag(lock, RESTIC_LOCK.exclusive) && locks_holder_is_gone(lock);
+    return plug_get_flag(lock, RESTIC_LOCK.exclusive) && locks_is_recent(lock) &&
+           locks_holder_is_gone(lock);
 }
 
 int repository_run(struct repository *r,
