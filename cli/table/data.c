@@ -93,9 +93,10 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume forget",
      .arguments = "APP|PROJECT BACKUP",
      .summary = "destroy one backup, and free its space on the target",
-     .text = "BACKUP is an id that 'muster volume backups' shows. The command asks for "
-             "confirmation. The newest backup, and the last one that has passed a test "
-             "restore, also need --allow-data-loss.",
+     .text =
+         "BACKUP is an id that 'muster volume backups' shows. The command asks for "
+         "confirmation. The newest backup, the last one that has passed a test restore, "
+         "and the one from before the data shrank also need --allow-data-loss.",
      .options = CLI_OPTIONS(OPERATES, CLI_YES, GUARD_DATA_LOSS),
      .least = 2,
      .most = 2,

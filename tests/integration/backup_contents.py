@@ -227,6 +227,7 @@ def a_backup_that_shrinks_stops_pruning():
         c.wait_ready()
         wait(problems, "the next leader has the problem")
         muster(c, "volume", "backup", "db")
+        check("before it shrank" in muster(c, "volume", "forget", "db", good, "--yes", code=1), "the backup with the data needs a flag")
         check(problems() and len(instance(c)["backups"]) == 4 and "nearly empty" in muster(c, "volume", "backups"), "a further small backup prunes nothing", instance(c))
 
         muster(c, "volume", "delete", *[v["id"] for v in c.get("/muster/volumes")["volumes"] if v["state"] == "dropped"])

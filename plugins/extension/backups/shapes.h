@@ -143,7 +143,7 @@ PLUG_SHAPE(GRAFT, GRAFT_FIELDS);
     F(NUMBER, accepted) F(RECORD, keep, KEEP) F(TEXT, spare) F(TEXT, app) F(TEXT, home) \
     F(FLAG, stamps) F(TEXT, target) F(NUMBER, apps) F(NUMBER, began) F(TEXT, images) \
     F(FLAG, mustExist) F(MAP, parts) F(NUMBER, scope) F(NUMBER, judged) \
-    F(FLAG, force)
+    F(FLAG, force) F(RECORD_LIST, shrunk, SHRUNK)
 PLUG_SHAPE(ORDER, ORDER_FIELDS);
 
 #define PEAK_FIELDS(F) F(TEXT, volume) F(NUMBER, bytes) F(TEXT, id)

@@ -635,9 +635,10 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
                          plug_share(o->ledger, LEDGER.proven));
     }
     if (action == BK_DELETE) {
-        return json_pack("{s:s,s:s,s:o*,s:b}", ORDER.step.key, "delete",
+        return json_pack("{s:s,s:s,s:o*,s:o*,s:b}", ORDER.step.key, "delete",
                          ORDER.snapshot.key, plug_get_text(r, OPERATION.named),
                          ORDER.spare.key, plug_share(o->ledger, LEDGER.proven),
+                         ORDER.shrunk.key, plug_share(o->ledger, LEDGER.shrunk),
                          ORDER.force.key, plug_get_flag(r, OPERATION.force));
     }
     if (action == BK_RECEIVE) {

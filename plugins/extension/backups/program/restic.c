@@ -729,6 +729,22 @@ static int forget(struct step *s)
     return rc < 0 || json_array_size(ids) == 0 ? rc : prune(s, ids);
 }
 
+/* Why the backup is worth more than others, or NULL. */
+static const char *worth_of(struct step *s, const json_t *snapshot)
+{
+    size_t i;
+    const json_t *part;
+    json_array_foreach (plug_get(s->order, ORDER.shrunk), i, part) {
+        if (has_id(snapshot, plug_get_text(part, SHRUNK.backup))) {
+            return "the backup with the data from before it shrank";
+        }
+    }
+    if (has_id(snapshot, plug_get_text(s->order, ORDER.spare))) {
+        return "the last backup that has passed a test restore";
+    }
+    return snapshot == latest_of(s, s->r.origin) ? "the newest backup" : NULL;
+}
+
 static int check_deletable(struct step *s, const json_t *snapshot)
 {
     const char *id = plug_get_text(snapshot, SNAPSHOT.short_id);
@@ -736,15 +752,12 @@ static int check_deletable(struct step *s, const json_t *snapshot)
         return mu_fail(s->err, MU_E_CONFLICT, "the backup %s belongs to another cluster",
                        id);
     }
-    bool is_proven = has_id(snapshot, plug_get_text(s->order, ORDER.spare));
-    if (plug_get_flag(s->order, ORDER.force) ||
-        (!is_proven && snapshot != latest_of(s, s->r.origin))) {
+    const char *worth = worth_of(s, snapshot);
+    if (worth == NULL || plug_get_flag(s->order, ORDER.force)) {
         return 0;
     }
     return mu_fail(s->err, MU_E_CONFLICT,
-                   "%s is %s. To delete it anyway, add --allow-data-loss", id,
-                   is_proven ? "the last backup that has passed a test restore"
-                             : "the newest backup");
+                   "%s is %s. To delete it anyway, add --allow-data-loss", id, worth);
 }
 
 /* Delete the order's `snapshot`. If it is gone, an earlier attempt may still have left

@@ -1368,7 +1368,7 @@ export interface BackupOrder {
   instance?: string; // Instance or volume ID. If the app has several instances, the default is all of them for `backup` and `verify`, and the lost ones for `restore`.
   backup?: string; // Backup ID. The default is `latest`.
   node?: string; // The host that gets the data. By default, the leader chooses.
-  force?: boolean; // Continue even if an app that shares the volumes has others on another host, or if a restore leaves a bind mount behind. With `delete`, also delete the newest backup, or the last one that has passed a test restore.
+  force?: boolean; // Continue even if an app that shares the volumes has others on another host, or if a restore leaves a bind mount behind. With `delete`, also delete the newest backup, the last one that has passed a test restore, or the one from before the data shrank.
   acceptSize?: boolean; // Accept the size of this backup as correct.
   of?: string; // Restore the backup of this other app.
   parts?: Record<string, string>; // For each volume that the backup has under another name, its place there, as `VOLUME[/PATH]`. If the only key is `VOLUME/PATH`, only that path is replaced.
