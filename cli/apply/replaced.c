@@ -16,9 +16,11 @@ enum { NAMED_ENTRIES_MAX = 8 };
 
 /* The directory that a service has at a target. */
 struct place {
-    const char *volume; /* NULL: the target is in no writable, relative directory */
+    const char *volume; /* NULL: there is no such directory */
     const char *below;  /* the path in the volume. "": the whole volume */
     const char *key;    /* as the Compose file writes it */
+    bool is_writable;
+    bool has_code; /* the volume has files of the project too */
 };
 
 struct search {
@@ -41,7 +43,7 @@ static const json_t *mounts_of(const json_t *app)
 
 /* What the service has at a path of its container: a part of the innermost mount there.
  */
-static struct place place_at(struct search *h, const json_t *app, const char *target)
+static struct place shown_at(struct search *h, const json_t *app, const char *target)
 {
     size_t i;
     const json_t *each, *mount = NULL;
@@ -54,14 +56,22 @@ static struct place place_at(struct search *h, const json_t *app, const char *ta
     const json_t *entry = cmp_stored_volume(app, cli_text(mount, "target"));
     const char *volume = cli_text(mount, "volume"), *path = cli_text(entry, "hostPath");
     if (!plug_has_made_name(volume, PLUG_NAME_OF_DIRECTORY) ||
-        !cli_is(entry, "mode", "RW") || !cmp_lies_in(path, volume)) {
+        !cmp_lies_in(path, volume)) {
         return (struct place){0};
     }
     const char *top = path + strlen(volume),
                *rest = target + strlen(cli_text(mount, "target"));
     top = top[0] == '\0' || strcmp(top, "/.") == 0 ? "" : top + 1;
     const char *below = join(h, top, rest + (rest[0] == '/'));
-    return (struct place){volume, below, join(h, cli_text(mount, "source"), below)};
+    return (struct place){volume, below, join(h, cli_text(mount, "source"), below),
+                          cli_is(entry, "mode", "RW"),
+                          cli_mount_kind(mount) == MU_COMPOSE_BOTH};
+}
+
+static struct place place_at(struct search *h, const json_t *app, const char *target)
+{
+    const struct place shown = shown_at(h, app, target);
+    return shown.is_writable ? shown : (struct place){0};
 }
 
 /* The whole volume of a mount that is no relative path. */
@@ -74,7 +84,8 @@ static struct place volume_at(const json_t *app, const char *target)
         plug_compose_is_relative(cli_mount_kind(mount))) {
         return (struct place){0};
     }
-    return (struct place){volume, "", key[0] != '\0' ? key : target};
+    return (struct place){
+        .volume = volume, .below = "", .key = key[0] != '\0' ? key : target};
 }
 
 static struct place any_place_at(struct search *h, const json_t *app, const char *target)
@@ -105,6 +116,7 @@ static bool find_data(struct search *h,
     size_t i;
     const json_t *row;
     bool is_read = true;
+    search.skips_caches = true;
     json_array_foreach (h->stack->cluster.volumes, i, row) {
         if (cli_is_volume(row, cli_text(row, "app"), volume)) {
             struct cli_end e = {.s = h->s, .volume = row, .is_optional = true};
@@ -131,21 +143,29 @@ static const char *list_names(struct search *h, json_t *names)
     return text;
 }
 
-/* `path` is like a value of `replaced_paths`. */
-static void add_hazard(struct search *h, const json_t *path, json_t *names)
+static void add_hazard(struct search *h,
+                       const char *change,
+                       const char *key,
+                       json_t *names,
+                       const char *advice)
 {
-    const char *text = mu_arena_printf(
-        &h->arena,
-        "%s would get the new %s %s at %s, without the files that services have "
-        "written to %s%s.",
-        cli_text(path, "service"),
-        strchr(".~", cli_text(path, "after")[0]) != NULL ? "directory" : "volume",
-        cli_text(path, "after"), cli_text(path, "target"), cli_text(path, "before"),
-        list_names(h, names));
+    const char *text =
+        mu_arena_printf(&h->arena, "%s the files that services have written to %s%s.%s",
+                        change, key, list_names(h, names), advice);
     /* The name of a file need not be UTF-8. */
     (void)json_array_append_new(
         h->hazards, json_pack("{ss sb so}", "kind", "replacedBindMount", "needsForce",
                               true, "message", json_string_nocheck(text)));
+}
+
+static const char *word_replacement(struct search *h,
+                                    const char *service,
+                                    const char *key,
+                                    const char *target)
+{
+    return mu_arena_printf(
+        &h->arena, "%s would get the new %s %s at %s, without", service,
+        key[0] == '.' || key[0] == '~' ? "directory" : "volume", key, target);
 }
 
 /* The paths in the volume that the service does not lose with the target: another mount
@@ -167,7 +187,7 @@ static json_t *find_unaffected(struct search *h,
         }
     }
     json_array_foreach (mounts_of(app), i, mount) {
-        const struct place part = place_at(h, app, cli_text(mount, "target"));
+        const struct place part = shown_at(h, app, cli_text(mount, "target"));
         if (lies_in_place(part, before)) {
             (void)json_object_set_new(paths, part.below, json_true());
         }
@@ -245,6 +265,36 @@ guarded_place(struct search *h, const json_t *old, const json_t *app, const char
                : place_at(h, old, target);
 }
 
+/* Does the service lose sight of the place, although the file does not plainly drop a
+ * directory of data? */
+static bool
+is_hidden(struct search *h, const json_t *app, const char *target, struct place before)
+{
+    size_t i;
+    const json_t *mount;
+    bool is = any_place_at(h, app, target).volume == NULL &&
+              (before.has_code || cli_find(mounts_of(app), "target", target) != NULL);
+    json_array_foreach (mounts_of(app), i, mount) {
+        is &= !lies_in_place(before, shown_at(h, app, cli_text(mount, "target")));
+    }
+    return is;
+}
+
+static const char *
+advise_mount(struct search *h, struct place before, const char *target, json_t *names)
+{
+    const char *name;
+    const json_t *is_directory;
+    json_object_foreach (before.has_code ? names : NULL, name, is_directory) {
+        if (json_is_true(is_directory)) {
+            return mu_arena_printf(&h->arena,
+                                   " The mount %s/%s:%s/%s would keep that directory.",
+                                   before.key, name, target, name);
+        }
+    }
+    return "";
+}
+
 static void
 check_target(struct search *h, const json_t *old, const json_t *app, const char *target)
 {
@@ -254,7 +304,7 @@ check_target(struct search *h, const json_t *old, const json_t *app, const char 
         return;
     }
     const char *successor = find_successor(h, old, app, target);
-    if (successor == NULL) {
+    if (successor == NULL && !is_hidden(h, app, target, before)) {
         return;
     }
     json_auto_t *lost = json_object(), *unaffected = find_unaffected(h, old, app, target);
@@ -264,10 +314,12 @@ check_target(struct search *h, const json_t *old, const json_t *app, const char 
     if (find_data(h, before.volume, search, lost) && json_object_size(lost) == 0) {
         return;
     }
-    json_auto_t *path = json_pack(
-        "{ss ss ss ss}", "service", cli_service_name(h->s, cli_text(app, "id")), "target",
-        successor, "before", before.key, "after", any_place_at(h, app, successor).key);
-    add_hazard(h, path, lost);
+    const char *service = cli_service_name(h->s, cli_text(app, "id"));
+    const char *change =
+        successor != NULL
+            ? word_replacement(h, service, any_place_at(h, app, successor).key, successor)
+            : mu_arena_printf(&h->arena, "%s would no longer get", service);
+    add_hazard(h, change, before.key, lost, advise_mount(h, before, target, lost));
 }
 
 static void check_service(struct search *h, const json_t *app)
@@ -301,11 +353,17 @@ void cli_replaced_find(struct cli_session *s,
         /* A volume that cannot be read counts as having data. */
         if (!find_data(&h, volume, (struct cli_written_search){.top = ""}, names) ||
             json_object_size(names) > 0) {
-            add_hazard(&h, path, names);
+            add_hazard(&h,
+                       word_replacement(&h, cli_text(path, "service"),
+                                        cli_text(path, "after"),
+                                        cli_text(path, "target")),
+                       cli_text(path, "before"), names, "");
         }
     }
     json_array_foreach (json_object_get(stack->group, "apps"), i, app) {
-        check_service(&h, app);
+        if (!cli_is_volume_owner(app)) {
+            check_service(&h, app);
+        }
     }
     mu_arena_release(&h.arena);
 }

@@ -1,6 +1,5 @@
-/* Finds the services that a release would start without their data, because another
- * directory or a new volume takes the place of a relative path to which they have
- * written.
+/* Finds the services that a release would start without the data that they have written
+ * to a relative path, because their mounts change.
  *
  * The leader compares only volumes, and only those without project files. It cannot see
  * that a service has written beside such files, or that a target moves to another

@@ -1,6 +1,7 @@
 /* See written.h. */
 #include "cli/volumes/written.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "cli/exit_status.h"
@@ -42,16 +43,29 @@ static const char *name_in(struct cli_end *e, const char *top, const char *path)
     return mu_arena_memdup(&e->arena, name, strcspn(name, "/"));
 }
 
-/* Python writes this directory beside all code that it runs. */
-static bool is_cache(const char *path)
+/* Programs leave these beside the code that they run, and can do without them. */
+static bool is_dispensable(const struct vf_entry *e)
 {
-    const char *slash = strrchr(path, '/');
-    return strcmp(slash != NULL ? slash + 1 : path, "__pycache__") == 0;
+    static const char *const caches[] = {"__pycache__", "node_modules", ".cache"};
+    const char *slash = strrchr(e->path, '/'),
+               *name = slash != NULL ? slash + 1 : e->path;
+    bool is = e->kind == VF_FILE && fnmatch("*[!0-9].log", name, 0) == 0;
+    for (size_t i = 0; e->kind == VF_DIRECTORY && i < MU_COUNT_OF(caches); i++) {
+        is |= strcmp(name, caches[i]) == 0;
+    }
+    return is;
 }
 
 static bool is_of_service(const struct vf_entry *sent)
 {
     return sent->is_seed || (sent->is_extra && !sent->is_listed);
+}
+
+static void add_name(struct cli_end *e, const char *top, const char *path, json_t *names)
+{
+    const char *name = name_in(e, top, path);
+    bool is_directory = strlen(path) > strlen(top) + (top[0] != '\0') + strlen(name);
+    (void)json_object_set_new_nocheck(names, name, json_boolean(is_directory));
 }
 
 static void add_changed(struct cli_end *e,
@@ -64,8 +78,7 @@ static void add_changed(struct cli_end *e,
     for (size_t i = 0; i < hashed.count; i++) {
         const struct vf_entry *known = cli_entries_find(sent, hashed.v[i].path);
         if (known == NULL || strcmp(known->hash, hashed.v[i].hash) != 0) {
-            (void)json_object_set_new_nocheck(names, name_in(e, top, hashed.v[i].path),
-                                              json_true());
+            add_name(e, top, hashed.v[i].path, names);
         }
     }
     MU_VEC_RELEASE(&hashed);
@@ -81,7 +94,8 @@ int cli_written_find(struct cli_end *e, struct cli_written_search search, json_t
     for (size_t i = 0; i < all.count; i++) {
         const struct vf_entry one = all.v[i];
         const char *name = name_in(e, top, one.path);
-        if (json_object_get(search.skipped, one.path) != NULL || is_cache(one.path) ||
+        if (json_object_get(search.skipped, one.path) != NULL ||
+            (search.skips_caches && is_dispensable(&one)) ||
             (name != NULL ? json_object_get(names, name) != NULL
                           : !cmp_lies_in(top, one.path))) {
             continue;
@@ -91,7 +105,7 @@ int cli_written_find(struct cli_end *e, struct cli_written_search search, json_t
         if (one.kind == VF_DIRECTORY) {
             (void)cli_end_list(e, one.path, &all);
         } else if (name != NULL && one.size > 0 && !is_sent) {
-            (void)json_object_set_new_nocheck(names, name, json_true());
+            add_name(e, top, one.path, names);
         } else if (name != NULL && one.size > 0) {
             MU_VEC_PUSH(&doubtful, one);
         }

@@ -317,6 +317,7 @@ def a_target_keeps_its_data_when_the_code_moves():
         p.shell("web", "mkdir /app/data")
         p.shell("web", "cp /app/main /app/data/order")
         p.shell("web", "cp -r /app/data /app/__pycache__")
+        p.shell("web", "cp /app/main /app/debug.log")
         for old, new in (".", "./src"), ("./src", "./src/app"), ("./src/app", "./src"):
             move_code(old, new)
             write(f"{new}:/app")
@@ -341,6 +342,9 @@ def a_target_keeps_its_data_when_the_code_moves():
         for mounts in ["./app:/srv"], [".:/app", "./storage:/app/data"], [".:/app", "/app/data"], ["./app:/app:ro", "/var/db"]:
             write(*mounts, cache="./queue:/queue")
             p.refuses("without the files that services have written", [(up, None)], flag="--allow-data-loss")
+        for mounts in [], ["./app:/app/app"]:
+            write(*mounts, cache="./queue:/queue")
+            p.refuses("would no longer get the files", [(up, None)], flag=r"The mount \./(\w+):/app/\1 would keep(?s:.*)--allow-data-loss")
         (p.dir / "data").mkdir()
         (p.dir / "data/local").write_text("of the laptop")
         (p.dir / "app/data").mkdir()
