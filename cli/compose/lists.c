@@ -297,15 +297,11 @@ static void add_listed(const struct verb *v, const struct listed *l, json_t *row
 
 static const char *state_of_idle_app(const json_t *app)
 {
-    const json_t *most =
-        json_object_get(json_object_get(app, "definition"), "maxRestarts");
-    size_t failures = json_array_size(json_object_get(app, "failures"));
-    bool is_failing = cli_is(app, "status", "failing");
     if (cli_is(app, "status", "suspended") || cli_is(app, "status", "finished") ||
-        (is_failing && most != NULL && (json_int_t)failures > json_integer_value(most))) {
+        cli_integer(app, "given_up") > 0) {
         return "exited";
     }
-    return is_failing ? "restarting" : "created";
+    return cli_is(app, "status", "failing") ? "restarting" : "created";
 }
 
 static void add_app_rows(const struct verb *v, const json_t *app, json_t *rows)

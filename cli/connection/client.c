@@ -49,7 +49,7 @@ struct cli_client {
     size_t current; /* the address that answered last */
     bool is_hasty;  /* SILENCE_MS counts */
     bool has_met_other_name, has_failed_handshake;
-    bool has_asked_version;
+    bool has_asked_version, is_leader_older;
     char *version_refusal; /* NULL: the leader's version fits, or is unknown */
     struct cli_interrupt *interrupt;
     CURL *easy;
@@ -590,15 +590,26 @@ const char *cli_client_version_refusal(struct cli_client *c)
         json_auto_t *info = json_loads(mu_buf_str(&answer.body), 0, NULL);
         const char *build = cli_text(info, "buildref");
         char reason[PLUG_VERSION_REFUSAL_MAX];
-        if (strncmp(build, own, strlen(own)) == 0 &&
-            plug_versions_refuse("the CLI", MUSTER_VERSION, "the cluster",
-                                 build + strlen(own), reason)) {
+        const char *version =
+            strncmp(build, own, strlen(own)) == 0 ? build + strlen(own) : NULL;
+        struct plug_version theirs, ours;
+        c->is_leader_older = plug_version_parse(version, &theirs) &&
+                             plug_version_parse(MUSTER_VERSION, &ours) &&
+                             theirs.major == ours.major && theirs.minor < ours.minor;
+        if (plug_versions_refuse("the CLI", MUSTER_VERSION, "the cluster", version,
+                                 reason)) {
             c->version_refusal = mu_xasprintf(
                 "%s, or download the cluster's own CLI at /muster/client", reason);
         }
     }
     mu_buf_release(&answer.body);
     return c->version_refusal;
+}
+
+bool cli_client_is_leader_older(struct cli_client *c)
+{
+    (void)cli_client_version_refusal(c); /* it asks the leader */
+    return c->is_leader_older;
 }
 
 /* Repeat a GET. If no master responds in time, `out` keeps the earlier response. */

@@ -96,6 +96,8 @@ void cli_client_reset_patience(struct cli_client *c);
 /* Return why the leader's version allows this CLI no change (peers/versions.h), or NULL.
  * The first call asks the leader. cli_client_send() calls this before each change. */
 const char *cli_client_version_refusal(struct cli_client *c);
+/* Is the leader known to have an earlier minor version than this CLI? */
+bool cli_client_is_leader_older(struct cli_client *c);
 /* Like cli_client_call() with GET, for something that the command can do without. It
  * waits only a few seconds for an answer, and not for a leader. */
 int cli_client_peek(struct cli_client *c,

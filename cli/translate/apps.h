@@ -46,6 +46,7 @@ struct cmp_app {
     const json_t *image_facts;      /* NULL: unknown */
     const json_t *bridge_facts;     /* see cmp_known_facts() */
     bool has_persistent_volume;
+    bool lacks_restart;   /* the file has no restart policy, and the service may end */
     bool must_stop_first; /* two instances on one host would share data or a port */
 };
 

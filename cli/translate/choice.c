@@ -15,6 +15,7 @@
 #include "cli/session.h"
 #include "cli/translate/connections.h"
 #include "cli/translate/holders.h"
+#include "cli/translate/kept_defaults.h"
 #include "cli/translate/names/project_name.h"
 #include "cli/translate/networks.h"
 #include "cli/translate/ports.h"
@@ -279,6 +280,21 @@ json_t *cmp_list_secrets(void *arg)
     return c->secret_names;
 }
 
+static json_t *
+read_worker_rows(struct cmp_choice *c, const struct cmp_apps *all, const json_t *apps)
+{
+    size_t i;
+    const json_t *app;
+    json_array_foreach (apps, i, app) {
+        if (cli_is_service(app) && cmp_restarts_by_old_default(app)) {
+            mu_auto_free char *group = cli_encode(all->group);
+            mu_auto_free char *path = mu_xasprintf("/muster/apps?group=%s", group);
+            return ask_for_list(c, all, path, "apps");
+        }
+    }
+    return NULL;
+}
+
 void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -299,6 +315,9 @@ void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster 
         c->status = cmp_project_name_check(c->s, all->project, own);
     }
     out->apps = own;
+    out->rows = read_worker_rows(c, all, own);
+    out->is_leader_older =
+        c->status == CLI_DONE && cli_client_is_leader_older(c->s->client);
     out->jobs = read_stored_jobs(c, all);
     read_name_limits(c, all, out);
     /* The rest is about volumes and networks that the bridge form lacks. */

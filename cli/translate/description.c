@@ -6,6 +6,7 @@
 #include "apps/compose/words.h"
 #include "cli/described.h"
 #include "cli/fields.h"
+#include "cli/translate/starts/restarts.h"
 #include "cli/translate/stores.h"
 #include "cli/translate/values.h"
 
@@ -239,6 +240,7 @@ void cmp_description_write(struct cmp_apps *all, json_t *group)
     for (struct cmp_app *a = all->v; a < all->v + all->count; a++) {
         json_t *out = begin_description(all, directory);
         describe_service(all, a, out);
+        cmp_restarts_describe(all, a, out);
         cmp_json_set(a->is_job ? json_object_get(a->json, "run") : a->json, "compose",
                      out);
     }

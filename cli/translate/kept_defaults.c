@@ -140,6 +140,36 @@ static bool is_restarted_worker(const struct stored_service *s)
     return is_restarted && !has_field(s->task, "mayFinish") && s->a->ports.count == 0;
 }
 
+bool cmp_restarts_by_old_default(const json_t *app)
+{
+    return !json_is_true(json_object_get(app, "mayEndAtStart")) &&
+           !json_is_number(json_object_get(app, "maxRestarts")) &&
+           !has_field(cli_description(app), "restartsOnlyAsServer");
+}
+
+static bool gets_visitors(const json_t *app)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(app, "expose"), i, entry) {
+        if (has_field(entry, "host")) {
+            return true;
+        }
+    }
+    return cmp_publishes_tcp(app);
+}
+
+static bool is_running_worker(const struct stored_service *s)
+{
+    const json_t *row = cli_find(s->all->cluster->rows, "id", s->a->id);
+    bool has_ended =
+        cli_is(row, "status", "finished") || cli_integer(row, "given_up") > 0;
+    /* After is_restarted_worker(), the user gets a line that keeps more. */
+    return has_field(row, "worker") && cli_integer(s->task, "instances") > 0 &&
+           !has_ended && cmp_restarts_by_old_default(s->task) &&
+           !gets_visitors(s->a->json) && !is_restarted_worker(s);
+}
+
 static bool has_proxied_clients(const struct stored_service *s)
 {
     return !has_field(s->task, "directClients") && cmp_publishes_tcp(s->task);
@@ -196,6 +226,8 @@ static const struct kept_row {
     const char *job_line; /* NULL: the same */
     /* The bridge form always has this behavior, so its list does not name it. */
     bool is_of_bridge;
+    /* Version 0.6.0 had this default too, so no list names it. */
+    bool is_unlisted;
     /* For a default that no line keeps, and so no list names: the end of "To prevent
      * that, ". */
     const char *remedy;
@@ -228,6 +260,11 @@ static const struct kept_row {
                                    "Muster has restarted it since its deploy, but would "
                                    "leave it stopped after it exits with status 0.",
                                    .line = "restart: always"},
+    [CMP_KEPT_WORKER_RESTARTS] =
+        {NULL, is_running_worker,
+         "It has never been seen listening or healthy, so it would stay down after a "
+         "failure. If that is intended, write restart: \"no\".",
+         .line = "restart: on-failure", .is_unlisted = true},
     [CMP_KEPT_PROXIED_CLIENTS] =
         {"proxied-clients", has_proxied_clients,
          "Its published ports would bypass the input rules of the host's firewall.",
@@ -260,7 +297,8 @@ static bool leaves_bridge(const struct stored_service *s, const struct kept_row 
 static bool may_keep(const struct stored_service *s, const struct kept_row *row)
 {
     const json_t *entry, *list = json_object_get(s->task, KEPT_FIELD);
-    if (list == NULL || leaves_bridge(s, row) || row->remedy != NULL) {
+    if (list == NULL || leaves_bridge(s, row) || row->is_unlisted ||
+        row->remedy != NULL) {
         return true;
     }
     if (row->name == NULL) {

@@ -19,6 +19,7 @@ enum cmp_kept_default {
     CMP_KEPT_MUSTER_STOP,
     CMP_KEPT_LONG_GRACE,
     CMP_KEPT_ENDLESS_RESTARTS,
+    CMP_KEPT_WORKER_RESTARTS,
     CMP_KEPT_PROXIED_CLIENTS,
     CMP_KEPT_UNSHARED_NETWORK,
     CMP_KEPT_NO_RERUN,
@@ -33,6 +34,8 @@ void cmp_kept_guard(struct cmp_apps *all,
                     const struct cmp_app *a,
                     enum cmp_kept_default kept,
                     const char *subject);
+/* Does this app restart after each failure, although no field asks for that? */
+bool cmp_restarts_by_old_default(const json_t *app);
 /* Give the finished definition an empty list. */
 void cmp_kept_write(struct cmp_apps *all, struct cmp_app *a);
 

@@ -29,6 +29,7 @@ static void release_cluster_state(struct cmp_cluster *c)
 {
     json_decref(c->apps);
     json_decref(c->jobs);
+    json_decref(c->rows);
     json_decref(c->volumes);
     json_decref(c->networks);
     json_decref(c->approvals);

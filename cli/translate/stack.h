@@ -23,8 +23,12 @@ struct cmp_cluster {
      * container or a volume. */
     json_t *approvals;
     json_t *secret_names; /* a name -> the row of a secret that the user may see */
+    /* The project's rows of GET /muster/apps. NULL if no service could be a worker
+     * that still restarts. */
+    json_t *rows;
     size_t host_count;
-    bool lacks_secrets; /* the masters cannot store secrets */
+    bool is_leader_older; /* than this CLI */
+    bool lacks_secrets;   /* the masters cannot store secrets */
 };
 
 /* What a preview has only with --preview-keep. */

@@ -372,6 +372,7 @@ static void compose_decode(struct mu_jr *r, const struct mu_jv *app, struct mu_a
     c->is_private = mu_jr_bool(r, o, "private");
     c->is_derived = mu_jr_bool(r, o, "derived");
     c->stops_before_jobs = mu_jr_bool(r, o, "stopsBeforeJobs");
+    c->restarts_only_as_server = mu_jr_bool(r, o, "restartsOnlyAsServer");
     mu_jv_foreach(item, mu_jr_objects(r, o, "ports"))
     {
         mu_compose_add_port(

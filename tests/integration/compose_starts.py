@@ -49,6 +49,13 @@ services:
     depends_on: [back]
 volumes: {db: }
 """
+SCRIPTS = """
+x-all: &all {image: probe, stop_grace_period: 0s, volumes: ["${OUT}:/out"], deploy: {update_config: {monitor: 0s}}}
+services:
+  script: {<<: *all, command: sh -c 'say script x; until rm /out/_script; do sleep 0.5; done; exit 3'}
+  worker: {<<: *all, command: sh -c 'say worker x; until rm /out/_worker; do sleep 0.5; done; exit 3'%s}
+  server: {<<: *all, command: sh -c 'say server x; httpd -p 80; until rm /out/_server; do sleep 0.5; done; exit 3'}
+"""
 # No instance starts.
 STORED = """
 x-all: &all {image: probe, scale: 0}
@@ -180,9 +187,33 @@ def an_old_service_that_has_exited_runs_no_more(c, p):
     check(p.lines("seed") == ["x"] and diff(p) == 0, "with that line, the service has run once", p.lines("seed"), p.said)
 
 
+def a_failed_script_does_not_run_again(c, p):
+    def row(name):
+        return c.get(f"/muster/apps/scripts/{name}")
+
+    p.write("compose.yaml", SCRIPTS % "")
+    p.up()
+    wait(lambda: "worker" not in row("server"), "the leader sees the server listen")
+    for name in "script", "worker", "server":  # as version 0.6.0 has stored them
+        described = c.get(f"/v2/apps/scripts/{name}?embed=app.muster")["app"]["compose"]
+        c.accepted("PUT", f"/v2/apps/scripts/{name}?force=true", {"compose": {**described, "restartsOnlyAsServer": name == "script"}})
+    c.wait_quiet()
+    check(not p.up(may_fail=True) and "'worker' loses" in p.said and p.said.count(" loses ") == 1, "up stops for the worker alone", p.said)
+    p.write("compose.yaml", SCRIPTS % ", restart: on-failure")
+    p.up()
+    wait(lambda: all(p.lines(name) for name in ("script", "worker", "server")), "each service has started")
+    starts = {name: len(p.lines(name)) for name in ("worker", "server")}
+    for name in "script", "worker", "server":
+        p.say(f"_{name}", "fail")
+    wait(lambda: all(len(p.lines(name)) > count for name, count in starts.items()) and row("script").get("given_up") == 1, "only the script stays down")
+    problems = json.dumps(c.get("/muster/status")["problems"])
+    check("does not start again" in problems and p.lines("script") == ["x"], "the status reports the script", problems, p.lines("script"))
+
+
 def projects_start_and_end():
     with one_host() as c, Project("stored", c) as stored, Project("exited", c) as exited, Project("ends", c) as ends, Project("locked", c) as locked, \
-            Project("shared", c) as shared:
+            Project("shared", c) as shared, Project("scripts", c) as scripts:
+        a_failed_script_does_not_run_again(c, scripts)
         an_old_service_that_has_exited_runs_no_more(c, exited)
         a_stored_service_gets_the_current_rules(c, stored)
         a_service_with_a_lock_stops_for_its_migration(locked)

@@ -3,7 +3,7 @@ import json
 import shutil
 import tempfile
 
-from leader import Leader, task_of
+from leader import Leader, task_of, with_old_restarts
 from recorded import HERE, checkout
 
 WAITS = {"image": "app", "depends_on": {"it": {"condition": "service_completed_successfully"}}}
@@ -132,6 +132,34 @@ def harmless_changes_pass(leader, folder):
         assert not advised(leader, folder, stored_with(leader, folder, make_old, None)), (service, leader.output)
 
 
+def a_running_worker_loses_no_restarts_in_silence(leader, folder):
+    worker = {"id": "/shop/it", "status": "running", "worker": True}
+    # (the earlier service, its row, the new service, whether the guard stops it)
+    for before, row, after, stops in [
+            ({}, worker, {}, True),
+            ({"expose": ["80"]}, {**worker, "status": "failing"}, {"expose": ["80"]}, True),
+            ({}, {"id": "/shop/it", "status": "running"}, {}, False),
+            ({}, {**worker, "status": "finished"}, {}, False),
+            ({}, worker, {"restart": "on-failure"}, False),
+            ({}, worker, {"restart": "no"}, False),
+            ({}, worker, {"ports": ["8000:80"]}, False),
+            ({}, worker, own(maxRestarts=3), False),
+            ({"restart": "on-failure"}, worker, {}, False),
+            ({"restart": "no"}, worker, {}, False),
+            ({"scale": 0}, worker, {}, False)]:
+        leader.rows = [row]
+        write(folder, before)
+        current = leader.translate(folder, {})
+        write(folder, after)
+        assert advised(leader, folder, with_old_restarts(current)) == ["it: restart: on-failure"] * stops, (before, row, after, leader.output)
+        assert not stops or not advised(leader, folder, current), ("the guard stops only one deploy", leader.output)
+    write(folder, {})
+    old = with_old_restarts(leader.translate(folder, {}))
+    leader.build = "muster-0.6.0"
+    assert leader.translate(folder, old) == old and not leader.advised_lines(), ("that leader restarts every worker", leader.output)
+    leader.rows, leader.build = (), None
+
+
 def a_one_off_run_keeps_the_variable_of_its_service(leader, folder):
     write(folder, {"environment": {"PGDATA": None}})
     stored = stored_with(leader, folder, without_unset, None)
@@ -173,6 +201,7 @@ def main():
             shutil.chown(path, folder.stat().st_uid, folder.stat().st_gid)
         each_harm_is_stopped_until_its_line_is_written(leader, folder)
         harmless_changes_pass(leader, folder)
+        a_running_worker_loses_no_restarts_in_silence(leader, folder)
         a_one_off_run_keeps_the_variable_of_its_service(leader, folder)
         a_move_from_the_bridge_is_guarded_despite_an_empty_list(leader, folder)
         an_internal_service_closes_no_port_by_surprise(leader, folder)

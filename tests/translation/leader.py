@@ -14,8 +14,16 @@ def task_of(definition):
     return definition.get("run", definition)
 
 
-def without_lists(definitions):
+def with_old_restarts(definitions):
+    """Version 0.6.0 lacks this field of the description."""
     copy = json.loads(json.dumps(definitions))
+    for definition in copy.values():
+        definition.get("compose", {}).pop("restartsOnlyAsServer", None)
+    return copy
+
+
+def without_lists(definitions):
+    copy = with_old_restarts(definitions)
     for definition in copy.values():
         task_of(definition).pop("keptDefaults", None)
     return copy
@@ -53,6 +61,8 @@ class Leader(http.server.HTTPServer):
     hosts = ("one",)
     network = {"is_ready": True}
     failing_path = None
+    rows = ()
+    build = None
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -96,6 +106,8 @@ class Leader(http.server.HTTPServer):
                    for app in apps for volume in app["container"].get("volumes", []) if "persistent" in volume]
         return {
             "/v2/groups/shop": {"apps": apps},
+            "/v2/info": {"buildref": self.build},
+            "/muster/apps": {"apps": self.rows},
             "/muster/volumes": {"volumes": volumes},
             "/muster/network": self.network,
             "/muster/network/shared": {"id": "/networks/edge"},

@@ -6,7 +6,7 @@ import shutil
 import sys
 import tempfile
 
-from leader import Leader, differences, without_lists
+from leader import Leader, differences, with_old_restarts, without_lists
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROJECTS = [HERE / "everything", *(HERE / "../differential" / name for name in "connections checks hooks process reserved-words sequences sharing".split()),
@@ -55,7 +55,7 @@ def store(leader, folder, stored, client):
 
 def the_previous_release_is_unchanged(leader, folder, released):
     for before in {}, released:
-        sent = leader.translate(folder, before)
+        sent = with_old_restarts(leader.translate(folder, before))
         assert sent == released and not leader.advised_lines(), (folder.name, differences(released, sent), leader.output)
 
 

@@ -100,12 +100,24 @@ void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
         }
         if (rule.kind == RESTART_UNWRITTEN) {
             cmp_kept_guard(all, a, CMP_KEPT_ENDLESS_RESTARTS, NULL);
+            a->lacks_restart = true;
         }
     } else if (rule.kind != RESTART_UNWRITTEN) {
         cmp_warn(all->r, rule.at,
                  "'%s: %s' has no effect. Muster restarts a service whenever it exits, "
                  "even with status 0, unless another service waits for it to complete.",
                  rule.at->key, rule.at->text);
+    }
+}
+
+void cmp_restarts_describe(struct cmp_apps *all, const struct cmp_app *a, json_t *out)
+{
+    /* `x-muster` may have set a policy. A leader of 0.6.0 restarts every worker, and
+     * would warn of the field. */
+    if (a->lacks_restart && json_is_true(json_object_get(a->json, "mayFinish")) &&
+        cmp_restarts_by_old_default(a->json) && !all->cluster->is_leader_older) {
+        cmp_json_set(out, "restartsOnlyAsServer", json_true());
+        cmp_kept_guard(all, a, CMP_KEPT_WORKER_RESTARTS, NULL);
     }
 }
 

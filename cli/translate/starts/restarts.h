@@ -7,6 +7,8 @@
 
 /* For an app. */
 void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a);
+/* For an app whose definition is complete. `out` is its description. */
+void cmp_restarts_describe(struct cmp_apps *all, const struct cmp_app *a, json_t *out);
 /* For a job, whose member `run` this is. */
 void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *run);
 /* For both, when the definition has its `x-muster`. all->out->repeatable_jobs

@@ -60,6 +60,8 @@ struct mu_compose {
     /* Since 0.14. The file says `order: stop-first`, so the service stops before the jobs
      * that it waits for. */
     bool stops_before_jobs;
+    /* Since 0.14. The file has no `restart`, so a worker stays down after a failure. */
+    bool restarts_only_as_server;
     struct mu_compose_port *ports;
     size_t port_count;
     struct mu_compose_mount *mounts;

@@ -59,6 +59,7 @@ static inline void plug_compose_write(struct mu_jw *w, const struct mu_compose *
     plug_compose_flag_write(w, "private", c->is_private);
     plug_compose_flag_write(w, "derived", c->is_derived);
     plug_compose_flag_write(w, "stopsBeforeJobs", c->stops_before_jobs);
+    plug_compose_flag_write(w, "restartsOnlyAsServer", c->restarts_only_as_server);
     if (c->port_count > 0) {
         mu_jw_key(w, "ports");
         mu_jw_array_begin(w);

@@ -256,6 +256,7 @@ static void copy_identity(const struct mu_compose *from, struct mu_compose *out)
     out->is_private = from->is_private;
     out->is_derived = from->is_derived;
     out->stops_before_jobs = from->stops_before_jobs;
+    out->restarts_only_as_server = from->restarts_only_as_server;
     for (size_t i = 0; i < from->port_count; i++) {
         mu_compose_add_port(out, from->ports[i]);
     }

@@ -80,6 +80,7 @@ void mrt_compose_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     (void)mrt_read_bool(&in, o, "private", &c->is_private);
     (void)mrt_read_bool(&in, o, "derived", &c->is_derived);
     (void)mrt_read_bool(&in, o, "stopsBeforeJobs", &c->stops_before_jobs);
+    (void)mrt_read_bool(&in, o, "restartsOnlyAsServer", &c->restarts_only_as_server);
     decode_compose_list(&in, o, "ports", decode_compose_port, c);
     decode_compose_list(&in, o, "mounts", decode_compose_mount, c);
     mu_app_set_compose(app, c);

@@ -73,6 +73,7 @@ bool mu_compose_equal(const struct mu_compose *a, const struct mu_compose *b)
         texts_equal(a->directory, b->directory) &&
         a->only_owns_volumes == b->only_owns_volumes && a->is_private == b->is_private &&
         a->is_derived == b->is_derived && a->stops_before_jobs == b->stops_before_jobs &&
+        a->restarts_only_as_server == b->restarts_only_as_server &&
         a->port_count == b->port_count && a->mount_count == b->mount_count;
     for (size_t i = 0; is_equal && i < a->port_count; i++) {
         is_equal = same_compose_port(a->ports[i], b->ports[i]);

@@ -11,6 +11,7 @@ scheduler_sources = files(
     'machine/apps/releases.c',
     'machine/apps/service_ports.c',
     'machine/apps/wanted.c',
+    'machine/apps/workers.c',
     'machine/commands/again.c',
     'machine/commands/apply.c',
     'machine/commands/borrow_check.c',

@@ -772,6 +772,81 @@ static void a_crashing_client_does_not_let_a_fix_interrupt_a_migration(void **st
     close_scene();
 }
 
+/* The file has no `restart`. Without `is_current`, version 0.6.0 has deployed it. */
+static struct mu_app *without_restart(struct mu_app *a, bool is_current)
+{
+    struct mu_compose *c = mu_compose_create();
+    c->service = mu_xstrdup("a");
+    c->restarts_only_as_server = is_current;
+    mu_app_set_compose(a, c);
+    a->may_end_at_start = false;
+    a->may_finish = true;
+    return a;
+}
+
+static bool comes_back_after(uint32_t task_state)
+{
+    fake_update(w, fake_nth(w, "/a", 0), task_state);
+    pass(10);
+    return fake_count(w, "/a", false, NULL) == 1;
+}
+
+static void without_restart_only_a_server_returns_after_a_failure(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *cmd;
+        unsigned shape;
+        uint16_t declared;
+        bool is_old, are_checks_wrong, returns;
+    } rows[] = {
+        {.cmd = "hung"},
+        {.cmd = "ephemeral"},
+        {"hung", OWN_PROXY, .declared = MAIN},
+        {"hung", CHECK, .are_checks_wrong = true},
+        {"hung", .is_old = true, .returns = true},
+        {"hung", CHECK, .returns = true},
+        {"hung", .declared = MAIN, .returns = true}, /* it is published */
+        {"undeclared", .returns = true},
+        {"server", OWN_PROXY | BLIND, .declared = MAIN, .returns = true},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        open_scene(rows[i].shape);
+        scene.are_checks_wrong = rows[i].are_checks_wrong;
+        begin_with(without_restart(declaring("/a", rows[i].cmd, rows[i].declared, 0),
+                                   !rows[i].is_old),
+                   NULL);
+        /* No later instance shows what the first one has shown. */
+        scene.have_servers_died = scene.are_checks_wrong = true;
+        assert_true(comes_back_after(MU_TASK_GONE));
+        world_crash(w);
+        pass(5);
+        assert_int_equal(row_of("/a").is_worker, !rows[i].returns || rows[i].is_old);
+        assert_int_equal(comes_back_after(MU_TASK_FAILED), rows[i].returns);
+        world_crash(w);
+        pass(5);
+        assert_int_equal(row_of("/a").given_up, !rows[i].returns);
+        close_scene();
+    }
+}
+
+static void a_server_stays_one_when_its_first_version_is_pruned(void **state)
+{
+    (void)state;
+    open_scene(CHECK);
+    begin_with(without_restart(declaring("/a", "hung", 0, 0), true), NULL);
+    for (unsigned i = 0; i < w->cfg.max_versions + 2; i++) {
+        struct mu_app *stopped = without_restart(declaring("/a", "hung", 0, 0), true);
+        stopped->instances = 0;
+        stopped->backoff_ms += i;
+        up(stopped, NULL);
+        pass(2);
+    }
+    world_crash(w);
+    assert_false(row_of("/a").is_worker);
+    close_scene();
+}
+
 static void take_closed_port(void *arg, const void *row)
 {
     *(uint16_t *)arg = ((const struct mu_app_task_row *)row)->closed_port;
@@ -824,6 +899,8 @@ int main(void)
         cmocka_unit_test(a_service_with_undeclared_ports_must_listen_again),
         cmocka_unit_test(an_open_port_gets_traffic_at_once_if_nobody_else_serves),
         cmocka_unit_test(a_port_that_refuses_the_gateway_is_shown_by_each_leader),
+        cmocka_unit_test(without_restart_only_a_server_returns_after_a_failure),
+        cmocka_unit_test(a_server_stays_one_when_its_first_version_is_pruned),
         cmocka_unit_test(the_user_can_accept_a_closed_port),
         cmocka_unit_test(no_flag_accepts_the_closed_port_of_a_domain),
         cmocka_unit_test(a_return_to_a_version_with_fewer_ports_needs_no_flag),

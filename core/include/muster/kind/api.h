@@ -396,6 +396,9 @@ struct mu_app_row {
     /* Since 0.13. A port that the previous version had open, and that this one has not
      * opened although it is ready. 0: none. */
     uint16_t dropped_port;
+    /* Since 0.14, in MU_Q_APPS. A Compose service without a published port or a domain,
+     * which has never been seen listening or healthy. */
+    bool is_worker;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {

@@ -103,6 +103,12 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     if (plug_is_retired_owner(app)) {
         mu_jw_kv_bool(w, "retired", true);
     }
+    if (row->is_worker) {
+        mu_jw_kv_bool(w, "worker", true);
+    }
+    if (row->given_up > 0) {
+        mu_jw_kv_int(w, "given_up", row->given_up);
+    }
     mu_jw_kv_int(w, "running", row->running);
     mu_jw_kv_int(w, "healthy", row->healthy);
     mu_jw_kv_int(w, "unhealthy", row->unhealthy);

@@ -293,6 +293,7 @@ enum version_standing {
 struct scheduler_version_marks {
     uint32_t standing;  /* enum version_standing */
     bool has_used_data; /* see releases/migration.h */
+    bool was_server;    /* see apps/workers.h */
     bool ended_unready; /* these two are as in struct mu_app_row */
     uint16_t dropped_port;
 };

@@ -21,6 +21,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
 #include "machine/apps/releases.h"
+#include "machine/apps/workers.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/release_commands.h"
 #include "machine/deployments/ahead.h"
@@ -365,6 +366,7 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
         .is_kept_for_data = migration_is_kept(a),
         .ended_unready = a->releases.v[a->releases.count - 1].marks.ended_unready,
         .dropped_port = a->releases.v[a->releases.count - 1].marks.dropped_port,
+        .is_worker = workers_include(a, a->def),
     };
     if (a->failure != NULL &&
         (a->failure->state != MU_TASK_FINISHED || failure_finished(a, a->def) > 0)) {

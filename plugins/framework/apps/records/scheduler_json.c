@@ -643,6 +643,7 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
     mu_jw_opt_uint(w, "standing", rec->note.marks.standing);
     mu_jw_opt_true(w, "used_data", rec->note.marks.has_used_data);
+    mu_jw_opt_true(w, "was_server", rec->note.marks.was_server);
     mu_jw_opt_true(w, "ended_unready", rec->note.marks.ended_unready);
     mu_jw_opt_uint(w, "dropped_port", rec->note.marks.dropped_port);
     mu_jw_opt_text(w, "author", rec->note.author);
@@ -675,6 +676,7 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
     out->marks.standing = (uint32_t)mu_jr_uint(r, o, "standing", UINT32_MAX);
     out->marks.has_used_data = mu_jr_bool(r, o, "used_data");
+    out->marks.was_server = mu_jr_bool(r, o, "was_server");
     out->marks.ended_unready = mu_jr_bool(r, o, "ended_unready");
     out->marks.dropped_port = (uint16_t)mu_jr_uint(r, o, "dropped_port", UINT16_MAX);
     out->author = mu_jr_strdup(r, o, "author");

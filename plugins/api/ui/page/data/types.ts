@@ -97,6 +97,7 @@ export type JobDefinition = {
       onlyVolumes?: boolean;
       private?: boolean;
       stopsBeforeJobs?: boolean;
+      restartsOnlyAsServer?: boolean;
       derived?: boolean;
       ports?: {
         port: number;
@@ -317,6 +318,8 @@ export interface AppRow extends Wait {
   instances: number; // Desired number of instances.
   holdsOnly?: boolean; // The app only owns shared volumes, and runs no tasks.
   retired?: boolean; // The app was a Compose service, and only keeps its volumes.
+  worker?: boolean; // The app is a Compose service without a published port or a domain, and has never been seen listening or healthy.
+  given_up?: number; // Number of instances that have failed and do not restart.
   running: number; // Number of running instances.
   healthy: number; // Number of instances that pass their health checks.
   unhealthy: number; // Number of instances that fail their health checks.

@@ -37,6 +37,7 @@ void releases_note(struct sched_app *a,
     }
     own->has_unstored_marks = own->marks.standing != note->marks.standing ||
                               own->marks.has_used_data != note->marks.has_used_data ||
+                              own->marks.was_server != note->marks.was_server ||
                               own->marks.ended_unready != note->marks.ended_unready ||
                               own->marks.dropped_port != note->marks.dropped_port;
     mu_text_set(&own->author, note->author);

@@ -690,7 +690,7 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
                     !app_same_task(back, c->to);
     /* A rollback would run the old program once more, which its limit forbids. */
     if (c->is_release && back != NULL &&
-        !(back->has_max_restarts && failure_has_ended(a) &&
+        !(failure_has_limit(a, back) && failure_has_ended(a) &&
           a->probation.update != UPDATE_REOPENED)) {
         const struct scheduler_change *running = release_of(a);
         c->back = mu_app_ref(back);

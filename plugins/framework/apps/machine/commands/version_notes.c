@@ -6,6 +6,7 @@
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/releases.h"
+#include "machine/apps/workers.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
@@ -150,6 +151,7 @@ note_successor(struct proposal *p, const struct sched_app *a, const struct mu_ap
     note->number = a->releases.v[a->releases.count - 1].number + 1;
     note->before_ms = a->def->version_ms;
     note->before = before;
+    note->marks.was_server = workers_was_seen_serving(a);
     return note;
 }
 

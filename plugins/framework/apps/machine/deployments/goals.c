@@ -303,8 +303,7 @@ bool goal_any_crashes(const struct scheduler *s, const struct deployment *d)
 {
     for (size_t i = 0; i < d->change_count; i++) {
         const struct mu_app *to = d->changes[i].to;
-        const struct sched_app *a =
-            to != NULL && failure_may_be_tolerated(to) ? app_get(s, to->id) : NULL;
+        const struct sched_app *a = to != NULL ? app_get(s, to->id) : NULL;
         if (a != NULL && a->deployment == d && failure_tolerated(a) != NULL &&
             (!goal_has_its_instances(a) || d->states[i].watch.least_ms > 0)) {
             return true;

@@ -7,9 +7,11 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/same_task.h"
+#include "machine/apps/workers.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/rolling.h"
 #include "machine/emit.h"
+#include "machine/health/docker_health.h"
 #include "machine/health/readiness.h"
 #include "machine/machine.h"
 #include "machine/releases/baseline.h"
@@ -395,8 +397,37 @@ static void watch_ports(struct scheduler *s, struct sched_app *a)
     }
 }
 
+static bool shows_server(const struct sched_task *t)
+{
+    const struct port_watch *w = &task_rare(t)->listeners.watch;
+    struct port_set open = {0};
+    port_watch_add_opened(w, &open);
+    readiness_keep_telling(t->def, &open);
+    bool listens = open.count > 0 || w->lists_udp;
+    MU_VEC_RELEASE(&open);
+    return listens || docker_health_shown(t) == HEALTH_GOOD;
+}
+
+static void mark_server(struct sched_app *a)
+{
+    if (a->def == NULL || a->releases.count == 0 || !plug_is_compose_service(a->def) ||
+        workers_was_seen_serving(a)) {
+        return;
+    }
+    /* A leader of 0.6.0 has stored only the ports. */
+    bool is_server = a->listeners.known.count > 0;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; !is_server && (t = task_walk_next(&walk)) != NULL;) {
+        is_server = shows_server(t);
+    }
+    struct release *r = &a->releases.v[a->releases.count - 1];
+    r->marks.was_server = is_server;
+    r->has_unstored_marks |= is_server;
+}
+
 void listeners_settle(struct scheduler *s, struct sched_app *a)
 {
+    mark_server(a);
     if (!is_private_service(a->def)) {
         return;
     }

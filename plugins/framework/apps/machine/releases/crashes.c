@@ -120,7 +120,7 @@ static bool take_crash(const struct scheduler *s, const struct sched_task *t)
     if (c == NULL || t->is_old) {
         return false;
     }
-    if (!plug_is_compose_service(a->def) || !failure_may_be_tolerated(a->def)) {
+    if (!plug_is_compose_service(a->def) || !failure_may_be_tolerated(a)) {
         return !a->def->may_end_at_start;
     }
     struct change_state *st = &a->deployment->states[a->change];

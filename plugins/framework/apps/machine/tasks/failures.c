@@ -6,6 +6,7 @@
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/same_task.h"
+#include "machine/apps/workers.h"
 #include "machine/machine.h"
 #include "machine/store/batch.h"
 #include "machine/store/records.h"
@@ -100,12 +101,19 @@ static bool is_repetition(const struct sched_task *t, const struct mu_app *def)
     return ended != NULL && app_same_task_by_tag(ended, def);
 }
 
+bool failure_has_limit(const struct sched_app *a, const struct mu_app *def)
+{
+    return def->has_max_restarts ||
+           (def->compose != NULL && def->compose->restarts_only_as_server &&
+            def->may_finish && !def->may_end_at_start && workers_include(a, def));
+}
+
 void failure_take_crash(struct scheduler *s,
                         const struct sched_task *t,
                         const char *message)
 {
     const struct mu_app *def = t->is_old ? t->def : t->app->def;
-    if (!may_end(t) || !(def->has_max_restarts || is_repetition(t, def))) {
+    if (!may_end(t) || !(failure_has_limit(t->app, def) || is_repetition(t, def))) {
         failure_remember(s, t, MU_TASK_FAILED, message);
         return;
     }
@@ -137,16 +145,17 @@ bool failure_has_ended(const struct sched_app *a)
     return ended > 0 && ended >= a->def->instances;
 }
 
-bool failure_may_be_tolerated(const struct mu_app *def)
+bool failure_may_be_tolerated(const struct sched_app *a)
 {
-    return def->may_end_at_start ||
-           (def->may_finish && !def->has_max_restarts && plug_is_compose_service(def));
+    const struct mu_app *def = a->def;
+    return def->may_end_at_start || (def->may_finish && !failure_has_limit(a, def) &&
+                                     plug_is_compose_service(def));
 }
 
 const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a)
 {
     const struct scheduler_failure_record *f = a->failure;
-    if (a->def == NULL || f == NULL || !failure_may_be_tolerated(a->def)) {
+    if (a->def == NULL || f == NULL || !failure_may_be_tolerated(a)) {
         return NULL;
     }
     return f->state == MU_TASK_FAILED && f->version_ms >= a->def->last_config_ms ? f

@@ -21,6 +21,8 @@ void failure_remember(struct scheduler *s,
 bool failure_take_finish(struct scheduler *s,
                          const struct sched_task *t,
                          const char *message);
+/* Are the restarts after a failure limited, by maxRestarts or as in apps/workers.h? */
+bool failure_has_limit(const struct sched_app *a, const struct mu_app *def);
 /* The program of t has failed by itself. This also counts for maxRestarts. */
 void failure_take_crash(struct scheduler *s,
                         const struct sched_task *t,
@@ -31,8 +33,8 @@ uint32_t failure_finished(const struct sched_app *a, const struct mu_app *def);
 uint32_t failure_given_up(const struct sched_app *a);
 /* Have all instances of the current definition ended for good? */
 bool failure_has_ended(const struct sched_app *a);
-/* Can a release of `def` go on after a crash (releases/crashes.h)? */
-bool failure_may_be_tolerated(const struct mu_app *def);
+/* Can a release of the app go on after a crash (releases/crashes.h)? */
+bool failure_may_be_tolerated(const struct sched_app *a);
 /* For such an app: the last crash of the current configuration. NULL: none. */
 const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a);
 
