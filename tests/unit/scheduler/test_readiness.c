@@ -63,6 +63,7 @@ static struct {
     bool are_checks_wrong;  /* all health checks fail, although the programs work */
     bool have_servers_died; /* their containers live on */
     bool is_virtual;        /* the listings are empty */
+    const char *hanging;    /* this program opens no port */
     int failed_visits;
 } scene;
 
@@ -122,7 +123,8 @@ static int age_of(const struct fake_task *t)
 static bool listens(const struct fake_task *t, uint16_t port)
 {
     const struct program *p = program_of(t);
-    bool runs = t->state == MU_TASK_RUNNING && !scene.have_servers_died;
+    bool runs = t->state == MU_TASK_RUNNING && !scene.have_servers_died &&
+                (scene.hanging == NULL || strcmp(scene.hanging, p->cmd) != 0);
     for (size_t i = 0; runs && i < MU_COUNT_OF(p->ports); i++) {
         if (port != 0 && p->ports[i].number == port && age_of(t) >= p->ports[i].at) {
             return true;
@@ -697,6 +699,43 @@ static void a_return_to_a_version_with_fewer_ports_needs_no_flag(void **state)
     close_scene();
 }
 
+static void a_return_to_a_version_that_hangs_today_fails(void **state)
+{
+    (void)state;
+    open_scene(0);
+    begin_with(server("server"), NULL);
+    begin_with(server("server 2"), NULL);
+    scene.hanging = "server";
+    up(server("server"), NULL);
+    pass(DEADLINE_S + 30);
+    expect_version("a return", "server 2", false);
+    close_scene();
+}
+
+static void another_declaration_excuses_no_closed_port(void **state)
+{
+    (void)state;
+    open_scene(OWN_PROXY);
+    begin_with(server("server"), NULL);
+    up(declaring("/a", "only metrics", MAIN, 0), NULL);
+    pass(DEADLINE_S + 30);
+    expect_version("an edit", "server", false);
+    close_scene();
+}
+
+static void a_port_that_may_stay_closed_misses_no_deadline(void **state)
+{
+    (void)state;
+    open_scene(0);
+    begin_with(declaring("/a", "server", MAIN, 0), NULL);
+    struct mu_app *hasty = declaring("/a", "without metrics", MAIN, 0);
+    hasty->release.deadline_ms = 30000;
+    up(hasty, NULL);
+    pass(60);
+    expect_version("a short deadline", "without metrics", false);
+    close_scene();
+}
+
 static void a_fix_replaces_a_release_that_is_not_ready(void **state)
 {
     (void)state;
@@ -904,6 +943,9 @@ int main(void)
         cmocka_unit_test(the_user_can_accept_a_closed_port),
         cmocka_unit_test(no_flag_accepts_the_closed_port_of_a_domain),
         cmocka_unit_test(a_return_to_a_version_with_fewer_ports_needs_no_flag),
+        cmocka_unit_test(a_return_to_a_version_that_hangs_today_fails),
+        cmocka_unit_test(another_declaration_excuses_no_closed_port),
+        cmocka_unit_test(a_port_that_may_stay_closed_misses_no_deadline),
         cmocka_unit_test(a_fix_replaces_a_release_that_is_not_ready),
         cmocka_unit_test(a_fix_replaces_a_release_that_fails_its_requests),
         cmocka_unit_test(a_fix_does_not_interrupt_a_migration),

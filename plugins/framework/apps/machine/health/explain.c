@@ -7,7 +7,6 @@
 #include "apps/check_left_out.h"
 #include "apps/port_check.h"
 #include "machine/apps/apps.h"
-#include "machine/health/readiness.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
 #include "machine/timers.h"
@@ -80,8 +79,9 @@ void explain_put_checks(const struct sched_app *a,
     if (closed != NULL) {
         const struct task_listeners *l = &task_rare(closed)->listeners;
         /* Most ports are closed only because the instance has just started. */
-        bool names_flag = l->is_acceptable &&
-                          now_ms >= later_ms(closed->running_ms, READINESS_GRACE_MS);
+        enum { USUAL_START_MS = 10 * 1000 };
+        bool names_flag =
+            l->is_acceptable && now_ms >= later_ms(closed->running_ms, USUAL_START_MS);
         (void)mu_buf_printf(
             out, ", " PLUG_CLOSED_PORT_FORMAT " (%s%s)", l->closed_port,
             closed->host->name,

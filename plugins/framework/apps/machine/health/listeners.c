@@ -187,20 +187,21 @@ static struct readiness judge_ports(const struct scheduler *s,
     const struct scheduler_change *c =
         a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
     const struct mu_app *old = c != NULL ? release_old_version(c) : NULL;
-    struct readiness_facts f = {
-        .def = exposing_version(t),
-        .former_def = old != NULL ? old : exposing_version(t),
-        .former = baseline_former_ports(a),
-        .open = open,
-        .has_open_udp = l->watch.lists_udp,
-        .is_blind = l->watch.listing == LISTING_FAILS,
-        .is_covered = others.old + others.current > 0,
-        .running_ms = s->now.mono_ms - t->running_ms,
-        .listening_ms = l->listening_ms != 0 ? s->now.mono_ms - l->listening_ms : 0};
+    uint64_t waited_ms =
+        s->now.mono_ms - (l->listening_ms != 0 ? l->listening_ms : t->running_ms);
+    struct readiness_facts f = {.def = exposing_version(t),
+                                .former_def = old != NULL ? old : exposing_version(t),
+                                .former = baseline_former_ports(a),
+                                .open = open,
+                                .has_open_udp = l->watch.lists_udp,
+                                .is_blind = l->watch.listing == LISTING_FAILS,
+                                .is_covered = others.old + others.current > 0,
+                                .is_patience_over = waited_ms >= READINESS_PATIENCE_MS};
     if (c != NULL && is_judged_by_release(t)) {
         f.is_release = true;
         f.is_covered = others.old > 0 && starts_first(a, c);
-        f.has_old_peers = others.old > 0;
+        /* A port that may stay closed must not use up a short deadline. */
+        f.is_patience_over |= waited_ms >= a->def->release.deadline_ms / 2;
         f.has_served = c->baseline.has_served;
         f.allows_fewer_ports = c->baseline.allows_fewer_ports;
     }
@@ -343,12 +344,7 @@ settle_listeners_of(struct scheduler *s, struct sched_task *t, struct servers ot
         judge_awaited(s, t, &open, others);
     }
     MU_VEC_RELEASE(&open);
-    bool is_awaited = l->state != LISTENERS_READY;
-    uint64_t again_ms = port_watch_ask(s, t, is_awaited);
-    uint64_t grace_end_ms = later_ms(l->listening_ms, READINESS_GRACE_MS);
-    return is_awaited && l->listening_ms != 0 && grace_end_ms > s->now.mono_ms
-               ? sooner_ms(again_ms, grace_end_ms)
-               : again_ms;
+    return port_watch_ask(s, t, l->state != LISTENERS_READY);
 }
 
 static void note_listening(const struct scheduler *s, struct sched_task *t)

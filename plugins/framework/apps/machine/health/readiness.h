@@ -1,4 +1,6 @@
-/* The rule for the ports of a Compose service: a server must serve again.
+/* The rule for the ports of a Compose service: an instance is ready when every expected
+ * port is open or has used up its time. A required port has until the deadline, and any
+ * other has READINESS_PATIENCE_MS. The table in readiness.c says which port is which, and
  * docs/reference/releases.md states it for users. Pure.
  *
  * The "former" ports are the TCP ports that the service had open before the instance was
@@ -10,14 +12,8 @@
 
 #include "machine/health/port_set.h"
 
-enum {
-    /* A server opens its ports one by one. So a former port that may stay closed still
-     * gets this time after the first one has opened. */
-    READINESS_GRACE_MS = 10 * 1000,
-    /* The time from the instance's start, if the former port may belong to a slow start.
-     */
-    READINESS_PATIENCE_MS = 60 * 1000
-};
+/* Counted from the first open port, or from the start while no port is open. */
+enum { READINESS_PATIENCE_MS = 60 * 1000 };
 
 struct readiness_facts {
     const struct mu_app *def;        /* declares the instance's ports */
@@ -28,10 +24,9 @@ struct readiness_facts {
     bool is_blind;               /* its agent sees only the ports that def has */
     bool is_release;
     bool is_covered; /* another instance serves, and can stay until this one is ready */
-    bool has_old_peers; /* they serve, and are next to stop */
-    bool has_served;    /* this version has worked before, perhaps with other ports */
+    bool has_served; /* this version has worked before, perhaps with other ports */
     bool allows_fewer_ports;
-    uint64_t running_ms, listening_ms; /* for how long */
+    bool is_patience_over;
 };
 
 enum readiness_verdict {
