@@ -156,7 +156,7 @@ static void the_old_instance_stays_for_a_moment_after_the_new_one_listens(void *
     }
 }
 
-static void other_apps_get_no_port_checks(void **state)
+static void other_apps_get_no_port_checks_while_they_start(void **state)
 {
     (void)state;
     struct mu_app *a = site("old");
@@ -319,7 +319,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_release_waits_for_the_required_ports),
         WORLD_TEST(the_old_instance_stays_for_a_moment_after_the_new_one_listens),
-        WORLD_TEST(other_apps_get_no_port_checks),
+        WORLD_TEST(other_apps_get_no_port_checks_while_they_start),
         WORLD_TEST(the_deadline_applies_after_a_failover_too),
         WORLD_TEST(a_superseded_version_does_not_outlast_the_one_that_serves),
         WORLD_TEST(a_new_domain_neither_restarts_nor_gates_an_instance),

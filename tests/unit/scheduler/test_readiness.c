@@ -64,6 +64,7 @@ static struct {
     bool have_servers_died; /* their containers live on */
     bool is_virtual;        /* the listings are empty */
     const char *hanging;    /* this program opens no port */
+    uint16_t host_port;
     int failed_visits;
 } scene;
 
@@ -181,8 +182,9 @@ static void report_checks(struct fake_task *t)
             if (list_ports(t, &t->results.v[i])) {
                 fake_update(w, id, MU_TASK_RUNNING);
             }
-        } else if (plug_is_port_check(c)) {
-            bool is_open = listens(t, c->port);
+        } else if (c->purpose == MU_CHECK_GENERAL) {
+            /* In the host's network, the program listens on its host port. */
+            bool is_open = listens(t, c->port == scene.host_port ? MAIN : c->port);
             if (!t->results.v[i].is_known || is_open != t->results.v[i].is_good) {
                 fake_check(w, id, i, is_open);
             }
@@ -921,6 +923,67 @@ static void a_port_that_refuses_the_gateway_is_shown_by_each_leader(void **state
     }
 }
 
+static void a_service_that_never_opens_a_published_port_is_shown(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *cmd;
+        uint16_t shown;
+    } rows[] = {{"hung", MAIN}, {"undeclared", MAIN}, {.cmd = "without metrics"}};
+    for (size_t n = 0; n < 2 * MU_COUNT_OF(rows); n++) {
+        open_scene(n % 2 ? BLIND : CHECK);
+        struct mu_app *a = server(rows[n / 2].cmd);
+        *mu_app_add_exposed(a) =
+            (struct mu_exposed){.port_index = 1, .public_port = 8001};
+        begin_with(a, NULL);
+        assert_int_equal(shown_closed_port(), 0);
+        for (int leader = 0; leader < 2; leader++) {
+            pass(25);
+            assert_int_equal(shown_closed_port(), rows[n / 2].shown);
+            world_crash(w);
+        }
+        close_scene();
+    }
+}
+
+static void take_host_port(void *arg, const void *data)
+{
+    const struct mu_app_task_row *row = data;
+    *(uint16_t *)arg = row->port_count > 0 ? row->ports[0] : 0;
+}
+
+static void the_closed_port_of_a_plain_app_with_a_domain_is_shown(void **state)
+{
+    (void)state;
+    for (int is_private = 0; is_private < 2; is_private++) {
+        open_scene(OWN_PROXY | (is_private ? CHECK : 0));
+        struct mu_app *a = is_private ? server("server") : version("/a", "server", 0);
+        if (!is_private && a->port_count == 0) {
+            (void)mu_app_add_port(a);
+        }
+        a->instances = 1;
+        mu_pairs_release(&a->labels);
+        mu_app_set_compose(a, NULL);
+        set_text(&mu_app_add_exposed(a)->host, "shop.example.org");
+        begin_with(a, NULL);
+        (void)scheduler_query(w->s, &w->now, MU_Q_APP_TASKS, "/a", take_host_port,
+                              &scene.host_port);
+        for (int step = 0; step < 4; step++) {
+            scene.have_servers_died = step == 1 || step == 2;
+            if (step == 2) {
+                world_crash(w);
+            }
+            pass(30);
+            uint16_t port = is_private ? MAIN : scene.host_port;
+            assert_int_not_equal(port, 0);
+            assert_int_equal(shown_closed_port(), scene.have_servers_died ? port : 0);
+        }
+        assert_int_equal(w->launched, 1);
+        assert_int_equal(row_of("/a").healthy, is_private);
+        close_scene();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -940,6 +1003,8 @@ int main(void)
         cmocka_unit_test(a_port_that_refuses_the_gateway_is_shown_by_each_leader),
         cmocka_unit_test(without_restart_only_a_server_returns_after_a_failure),
         cmocka_unit_test(a_server_stays_one_when_its_first_version_is_pruned),
+        cmocka_unit_test(a_service_that_never_opens_a_published_port_is_shown),
+        cmocka_unit_test(the_closed_port_of_a_plain_app_with_a_domain_is_shown),
         cmocka_unit_test(the_user_can_accept_a_closed_port),
         cmocka_unit_test(no_flag_accepts_the_closed_port_of_a_domain),
         cmocka_unit_test(a_return_to_a_version_with_fewer_ports_needs_no_flag),

@@ -20,7 +20,10 @@
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
 
-enum { TAKEOVER_PATIENCE_MS = 600 * 1000 }; /* see port_patience_ms() */
+enum {
+    TAKEOVER_PATIENCE_MS = 600 * 1000, /* see port_patience_ms() */
+    WALK_PAUSE_MS = 1000
+};
 
 /* ---- which instances ---- */
 
@@ -293,21 +296,6 @@ static bool has_unproved_version(const struct sched_app *a)
     return c != NULL && (c->back == NULL || !app_same_task(c->back, c->to));
 }
 
-/* A server may die while its container lives on. Returns 0 if no port refuses the
- * gateways. */
-static uint16_t find_refusing_port(const struct sched_task *t)
-{
-    const struct mu_app *def = exposing_version(t);
-    const struct port_watch *w = &task_rare(t)->listeners.watch;
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        uint16_t port = plug_gateway_target(def, &def->exposed[i]);
-        if (port_watch_says_lost(w, port)) {
-            return port;
-        }
-    }
-    return 0;
-}
-
 /* A ready instance keeps its traffic if the port of a domain is closed. But users must
  * learn of that, and a repeated release must not pass with such an instance. */
 static void
@@ -317,7 +305,6 @@ judge_ready(struct scheduler *s, struct sched_task *t, const struct port_set *op
     struct task_listeners *l = &task_edit_rare(t)->listeners;
     uint16_t port = readiness_closed_domain(exposing_version(t), open);
     l->closed_port = port_watch_says_closed(&l->watch, port) ? port : 0;
-    l->refusing_port = find_refusing_port(t);
     l->is_acceptable = l->is_in_grace = false;
     bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(a);
     if (blocks != l->blocks_release) {
@@ -329,6 +316,17 @@ judge_ready(struct scheduler *s, struct sched_task *t, const struct port_set *op
         port_set_has(open, a->releases.v[a->releases.count - 1].marks.dropped_port)) {
         mark_dropped_port(a, 0);
     }
+}
+
+/* Returns when to look again. The time of the start survives a failover. */
+static uint64_t note_overdue(const struct scheduler *s, struct sched_task *t)
+{
+    int64_t left_ms = t->started_ms + READINESS_PATIENCE_MS - s->now.wall_ms;
+    if (left_ms > 0) {
+        return later_ms(s->now.mono_ms, (uint64_t)left_ms);
+    }
+    task_edit_rare(t)->listeners.is_overdue = true;
+    return MU_NEVER_MS;
 }
 
 /* Returns when to look again. */
@@ -344,7 +342,8 @@ settle_listeners_of(struct scheduler *s, struct sched_task *t, struct servers ot
         judge_awaited(s, t, &open, others);
     }
     MU_VEC_RELEASE(&open);
-    return port_watch_ask(s, t, l->state != LISTENERS_READY);
+    return sooner_ms(note_overdue(s, t),
+                     port_watch_ask(s, t, l->state != LISTENERS_READY));
 }
 
 static void note_listening(const struct scheduler *s, struct sched_task *t)
@@ -358,6 +357,79 @@ static void note_listening(const struct scheduler *s, struct sched_task *t)
         l->listening_ms = s->now.mono_ms;
     }
     MU_VEC_RELEASE(&open);
+}
+
+/* ---- ports that refuse the gateways ---- */
+
+uint16_t listeners_closed_port(const struct sched_task *t)
+{
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    if (l->closed_port != 0 || l->state != LISTENERS_READY ||
+        l->watch.probed.count == 0) {
+        return l->is_in_grace ? 0 : l->closed_port;
+    }
+    const struct mu_app *def = exposing_version(t);
+    uint16_t unopened = 0;
+    bool serves = l->watch.lists_udp;
+    for (size_t i = 0; i < def->exposed_count; i++) {
+        uint16_t port = port_watch_target(t, def, &def->exposed[i]);
+        bool is_closed = port_watch_says_closed(&l->watch, port);
+        if (port_watch_says_lost(&l->watch, port) ||
+            (is_closed && def->exposed[i].host != NULL)) {
+            return port;
+        }
+        unopened = is_closed && unopened == 0 ? port : unopened;
+        serves |= port != 0 && !is_closed;
+    }
+    /* Many files publish a port that the server does not use, such as 443 beside 80. */
+    return l->is_overdue && !serves ? unopened : 0;
+}
+
+static bool has_domain(const struct mu_app *def)
+{
+    for (size_t i = 0; def != NULL && i < def->exposed_count; i++) {
+        if (def->exposed[i].host != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Outside the private network, a leader of 0.6.0 would ignore the results of a task's own
+ * checks if others followed them. */
+static bool may_watch_domains(const struct sched_task *t)
+{
+    return keeps_running(t) && t->confirmed && t->def->pod == NULL &&
+           t->def->version_ms == t->version_ms &&
+           !task_rare(t)->listeners.watch.is_begun &&
+           (t->def->checks.count == 0 || t->def->is_private);
+}
+
+/* For an app that the rule of readiness.h does not cover. Nothing depends on the results
+ * but listeners_closed_port(). Returns when to look again. */
+static uint64_t watch_domains(struct scheduler *s, struct sched_app *a)
+{
+    if (s->cfg.has_remote_master || !has_domain(a->def)) {
+        return MU_NEVER_MS;
+    }
+    /* Such an app may have thousands of tasks, and each update marks it as dirty. */
+    if (s->now.mono_ms < a->listeners.next_walk_ms) {
+        return a->listeners.next_walk_ms;
+    }
+    a->listeners.next_walk_ms = later_ms(s->now.mono_ms, WALK_PAUSE_MS);
+    uint64_t again_ms = MU_NEVER_MS;
+    TASK_WALK(walk, a);
+    for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (!may_watch_domains(t)) {
+            continue;
+        }
+        again_ms = sooner_ms(again_ms, note_overdue(s, t));
+        if (task_rare(t)->listeners.is_overdue &&
+            port_watch_begin_domains(t, exposing_version(t))) {
+            again_ms = sooner_ms(again_ms, port_watch_ask(s, t, false));
+        }
+    }
+    return again_ms;
 }
 
 /* ---- the app ---- */
@@ -425,6 +497,7 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
 {
     mark_server(a);
     if (!is_private_service(a->def)) {
+        timer_set(s, &a->listeners.timer, watch_domains(s, a));
         return;
     }
     watch_ports(s, a);

@@ -11,11 +11,16 @@
 #include "machine/machine.h"
 #include "machine/tasks/tasks.h"
 
+/* Unlike a port check, it goes on after a success. */
+#define DOMAIN_CHECK_NAME "muster:domain"
+
 enum {
     PORT_CHECK_INTERVAL_MS = 5000,
     LISTING_INTERVAL_MS = 10000,
     PORT_CHECK_TIMEOUT_MS = 1000,
-    LISTING_LAG_MS = 3 * LISTING_INTERVAL_MS
+    LISTING_LAG_MS = 3 * LISTING_INTERVAL_MS,
+    DOMAIN_CHECK_INTERVAL_MS = 10000,
+    DOMAIN_CHECK_TIMEOUT_MS = 5000
 };
 
 /* NULL: the port is not probed. */
@@ -66,6 +71,7 @@ void port_watch_begin(struct sched_task *t, const struct mu_app *exposing)
 {
     struct port_watch *w = &task_edit_rare(t)->listeners.watch;
     w->is_begun = true;
+    w->listing = w->listing == LISTING_NONE ? LISTING_AWAITED : w->listing;
     /* The task's own version comes first, so that each leader has the same order. */
     probe_gateway_ports(w, t->def);
     probe_gateway_ports(w, exposing);
@@ -75,6 +81,38 @@ void port_watch_begin(struct sched_task *t, const struct mu_app *exposing)
         const struct plug_port port = plug_port_at(t->def, i);
         probe_port(w, port.has_tcp ? port.container_port : 0);
     }
+}
+
+uint16_t port_watch_target(const struct sched_task *t,
+                           const struct mu_app *exposing,
+                           const struct mu_exposed *e)
+{
+    if (t->def->is_private) {
+        return plug_gateway_target(exposing, e);
+    }
+    /* The agent's host may have no route into another network of containers. */
+    int index = plug_exposed_port(exposing, e);
+    if (index < 0 || t->def->network_mode == MU_APP_NET_CONTAINER) {
+        return 0;
+    }
+    index = plug_port_in_version(exposing, (size_t)index, t->def);
+    mu_auto_free uint16_t *host_ports = own_checks_host_ports(t);
+    return index >= 0 && plug_port_at(t->def, (size_t)index).has_tcp ? host_ports[index]
+                                                                     : 0;
+}
+
+bool port_watch_begin_domains(struct sched_task *t, const struct mu_app *exposing)
+{
+    struct port_watch *w = &task_edit_rare(t)->listeners.watch;
+    w->listing = LISTING_NONE;
+    /* A database may block a client whose connections stay idle, but a web server does
+     * not. */
+    for (size_t i = 0; i < exposing->exposed_count; i++) {
+        if (exposing->exposed[i].host != NULL) {
+            probe_port(w, port_watch_target(t, exposing, &exposing->exposed[i]));
+        }
+    }
+    return w->probed.count > 0;
 }
 
 static struct mu_check *add_general_check(struct mu_checks *checks, const char *name)
@@ -98,16 +136,24 @@ static void send_port_checks(struct scheduler *s, const struct sched_task *t)
     m.agent_id = t->agent->id;
     m.task_id = task_id_of(t);
     own_checks_build(t, &m.checks);
-    struct mu_check *listing = add_general_check(&m.checks, PLUG_LISTING_NAME);
-    listing->keep_response = true;
-    listing->interval_ms = LISTING_INTERVAL_MS;
+    bool has_listing = w->listing != LISTING_NONE;
+    if (has_listing) {
+        struct mu_check *listing = add_general_check(&m.checks, PLUG_LISTING_NAME);
+        listing->keep_response = true;
+        listing->interval_ms = LISTING_INTERVAL_MS;
+    }
     /* Like a gateway, a check connects from outside the container. So a listener on
      * 127.0.0.1 does not count. */
     for (size_t i = 0; i < w->probed.count; i++) {
-        struct mu_check *c = add_general_check(&m.checks, PLUG_PORT_CHECK_NAME);
+        struct mu_check *c = add_general_check(
+            &m.checks, has_listing ? PLUG_PORT_CHECK_NAME : DOMAIN_CHECK_NAME);
         c->port = w->probed.v[i].port;
         /* The agent would take an equal check for the one that has ended. */
         c->timeout_ms += w->probed.v[i].is_second;
+        if (!has_listing) {
+            c->interval_ms = DOMAIN_CHECK_INTERVAL_MS;
+            c->timeout_ms = DOMAIN_CHECK_TIMEOUT_MS;
+        }
     }
     emit_send(s, &m);
 }
@@ -179,7 +225,7 @@ static void take_probed(struct port_watch *w,
 {
     struct probed_port *p = &w->probed.v[index];
     p->is_known = r->is_known;
-    p->is_open = r->first_success_ms != 0;
+    p->is_open = w->listing == LISTING_NONE ? r->is_good : r->first_success_ms != 0;
     p->was_listed |= port_set_has(&w->listed, p->port);
     /* Either the port was closed before this leader came, or it is in a virtual machine.
      * Only another connection can tell. */
@@ -204,13 +250,16 @@ struct mu_check_results port_watch_take(struct scheduler *s,
         return *all;
     }
     const struct port_watch *seen = &task_rare(t)->listeners.watch;
+    size_t first = own_count + (seen->listing != LISTING_NONE);
     /* Before the first request, an equal count would be a coincidence. */
-    if (seen->ask_ms != 0 && all->count == own_count + 1 + seen->probed.count) {
+    if (seen->ask_ms != 0 && all->count == first + seen->probed.count) {
         struct port_watch *w = &task_edit_rare(t)->listeners.watch;
-        take_listing(w, t->def, &all->v[own_count]);
+        if (first > own_count) {
+            take_listing(w, t->def, &all->v[own_count]);
+        }
         w->is_reported = true;
-        for (size_t i = 0; own_count + 1 + i < all->count; i++) {
-            take_probed(w, i, &all->v[own_count + 1 + i], s->now.wall_ms);
+        for (size_t i = 0; first + i < all->count; i++) {
+            take_probed(w, i, &all->v[first + i], s->now.wall_ms);
         }
         app_mark_dirty(s, t->app);
     }

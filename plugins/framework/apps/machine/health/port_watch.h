@@ -1,4 +1,4 @@
-/* Learns which ports an instance of a Compose service has open.
+/* Learns which ports an instance has open.
  *
  * The agent observes the ports with the checks of apps/port_check.h. It gets them with
  * SET_CHECKS while the task runs, behind the checks of the task's definition. So they are
@@ -16,13 +16,18 @@ struct sched_task;
 struct scheduler;
 
 struct probed_port {
-    uint16_t port; /* of the container */
+    uint16_t port; /* see port_watch_target() */
     bool is_known, is_open;
     bool was_listed;
     bool is_second; /* it repeats an earlier check of the port */
 };
 
-enum listing_state { LISTING_AWAITED, LISTING_WORKS, LISTING_FAILS };
+enum listing_state {
+    LISTING_AWAITED,
+    LISTING_WORKS,
+    LISTING_FAILS,
+    LISTING_NONE /* see port_watch_begin_domains() */
+};
 
 struct port_watch {
     /* In the order of the agent's checks. The list only grows, so that a result which is
@@ -38,6 +43,14 @@ struct port_watch {
 
 /* Watch t, whose gateway ports are those of `exposing`. Call this after each change. */
 void port_watch_begin(struct sched_task *t, const struct mu_app *exposing);
+/* The same without a listing, which needs the private network. The agent connects to the
+ * ports of the domains again and again. Returns false if there are none. */
+bool port_watch_begin_domains(struct sched_task *t, const struct mu_app *exposing);
+/* The TCP port of t that gets the clients of this entry of `exposing`, or 0. It is a port
+ * of the host unless t is in the private network. */
+uint16_t port_watch_target(const struct sched_task *t,
+                           const struct mu_app *exposing,
+                           const struct mu_exposed *e);
 /* Send the checks if that is due. With `insists`, repeat that even after a response.
  * Returns when to call this again. */
 uint64_t port_watch_ask(struct scheduler *s, struct sched_task *t, bool insists);
@@ -46,7 +59,7 @@ uint64_t port_watch_ask(struct scheduler *s, struct sched_task *t, bool insists)
 struct mu_check_results port_watch_take(struct scheduler *s,
                                         struct sched_task *t,
                                         const struct mu_check_results *all);
-/* Has the agent tried to connect to this port, and never succeeded? */
+/* Has the agent's last attempt to connect to this port failed? */
 bool port_watch_says_closed(const struct port_watch *w, uint16_t port);
 /* Is this probed port closed, although it was open? */
 bool port_watch_says_lost(const struct port_watch *w, uint16_t port);
