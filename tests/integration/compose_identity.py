@@ -14,7 +14,7 @@ NEW = os.path.abspath(cluster.MUSTER)
 
 def service(name, *volumes, **more):
     return {"image": "probe", "command": "sleep 900", "init": True, "environment": {"NAME": name, "EDIT": "${EDIT:-0}"}, "volumes": ["${OUT}:/out", *volumes],
-            "x-muster": {"release": {"watchSeconds": 0}}, **more}
+            "restart": "on-failure", "x-muster": {"release": {"watchSeconds": 0}}, **more}
 
 
 def run(p, line, binary=NEW, status=0):

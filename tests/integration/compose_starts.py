@@ -207,7 +207,8 @@ def a_failed_script_does_not_run_again(c, p):
         p.say(f"_{name}", "fail")
     wait(lambda: all(len(p.lines(name)) > count for name, count in starts.items()) and row("script").get("given_up") == 1, "only the script stays down")
     problems = json.dumps(c.get("/muster/status")["problems"])
-    check("does not start again" in problems and p.lines("script") == ["x"], "the status reports the script", problems, p.lines("script"))
+    check("script of" in problems and "does not start again" in row("script")["why"] and p.lines("script") == ["x"], "the status reports the script", problems, p.lines("script"))
+    check(p.command(p.muster, "compose", "-p", p.name, "ps", "--status", "exited", "--services") == 0 and "script" in p.said.split(), "ps lists it as exited", p.said)
 
 
 def projects_start_and_end():

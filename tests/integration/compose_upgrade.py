@@ -41,7 +41,7 @@ services:
 """
 SITE = """
 services:
-  web: {image: probe, command: ready web, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./app:/app"], x-muster: {mounts: {/app: {sendIgnored: [vendor]}}}}
+  web: {image: probe, command: ready web, restart: on-failure, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./app:/app"], x-muster: {mounts: {/app: {sendIgnored: [vendor]}}}}
 """
 # The peer's name is in no definition, so only the hosts can tell of these calls.
 CALLER = """
@@ -109,11 +109,14 @@ def projects_pass_an_upgrade():
         before = containers(ordinary, mounts)
         an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
         upgrade(c)
+        check(not ordinary.up(may_fail=True) and "'worker' loses" in ordinary.said and ordinary.said.count(" loses ") == 1, "up stops for the worker's restarts", ordinary.said)
+        ordinary.up("--drop-kept-defaults")
         an_unchanged_file_restarts_nothing(ordinary)
         check(containers(ordinary, mounts) == before and len(before) == 5, "the upgrade restarts nothing")
         ordinary.muster = upgrade_kit.OLD
         an_unchanged_file_restarts_nothing(ordinary)
         ordinary.muster = NEW
+        ordinary.up("--drop-kept-defaults")  # the older CLI has brought the restarts back
         check(diff(mounts) == 0, "the other project matches its file too", mounts.said)
         ordinary.write(".env", "RELEASE=2\n")
         ordinary.up()
