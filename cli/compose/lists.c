@@ -32,10 +32,10 @@ static void append_title(struct mu_buf *out, const char *member, size_t len)
 static bool fill_template(const char *text, const json_t *row, struct mu_buf *out)
 {
     while (*text != '\0') {
-        if (cmp_begins(text, "\\t") || cmp_begins(text, "\\n")) {
+        if (text[0] == '\\' && (text[1] == 't' || text[1] == 'n')) {
             (void)mu_buf_putc(out, text[1] == 't' ? '\t' : '\n');
             text += 2;
-        } else if (!cmp_begins(text, "{{")) {
+        } else if (text[0] != '{' || text[1] != '{') {
             (void)mu_buf_putc(out, *text++);
         } else {
             text += 2 + strspn(text + 2, " ");
