@@ -104,6 +104,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
     const struct scheduler_change *release = release_of(t->app);
     const char *why = task_waiting_for(t);
     const struct task_listeners *l = &task_rare(t)->listeners;
+    uint16_t closed_port = l->closed_port != 0 ? l->closed_port : l->refusing_port;
     *out = (struct mu_app_task_row){
         .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
         .is_unknown = tally_is_unknown(t),
@@ -128,7 +129,7 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
             why != NULL && why == task_rare(t)->doing ? MU_WAIT_ACTIVITY : MU_WAIT_OTHER,
         .checks = runs ? t->results.v : NULL,
         .check_count = runs ? t->results.count : 0,
-        .closed_port = runs && t->kill == KILL_NONE ? listeners_closed_port(t) : 0,
+        .closed_port = runs && t->kill == KILL_NONE && !l->is_in_grace ? closed_port : 0,
         .awaits_ports = listeners_hold_traffic(l),
     };
 }

@@ -296,6 +296,27 @@ static bool has_unproved_version(const struct sched_app *a)
     return c != NULL && (c->back == NULL || !app_same_task(c->back, c->to));
 }
 
+/* Returns 0 if no port refuses the gateways. */
+static uint16_t find_refusing_port(const struct sched_task *t)
+{
+    const struct task_listeners *l = &task_rare(t)->listeners;
+    const struct mu_app *def = exposing_version(t);
+    uint16_t unopened = 0;
+    bool serves = l->watch.lists_udp;
+    for (size_t i = 0; i < def->exposed_count; i++) {
+        uint16_t port = port_watch_target(t, def, &def->exposed[i]);
+        bool is_closed = port_watch_says_closed(&l->watch, port);
+        if (port_watch_says_lost(&l->watch, port) ||
+            (is_closed && def->exposed[i].host != NULL)) {
+            return port;
+        }
+        unopened = is_closed && unopened == 0 ? port : unopened;
+        serves |= port != 0 && !is_closed;
+    }
+    /* Many files publish a port that the server does not use, such as 443 beside 80. */
+    return l->is_overdue && !serves ? unopened : 0;
+}
+
 /* A ready instance keeps its traffic if the port of a domain is closed. But users must
  * learn of that, and a repeated release must not pass with such an instance. */
 static void
@@ -305,6 +326,7 @@ judge_ready(struct scheduler *s, struct sched_task *t, const struct port_set *op
     struct task_listeners *l = &task_edit_rare(t)->listeners;
     uint16_t port = readiness_closed_domain(exposing_version(t), open);
     l->closed_port = port_watch_says_closed(&l->watch, port) ? port : 0;
+    l->refusing_port = find_refusing_port(t);
     l->is_acceptable = l->is_in_grace = false;
     bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(a);
     if (blocks != l->blocks_release) {
@@ -334,6 +356,7 @@ static uint64_t
 settle_listeners_of(struct scheduler *s, struct sched_task *t, struct servers others)
 {
     struct task_listeners *l = &task_edit_rare(t)->listeners;
+    uint64_t overdue_ms = note_overdue(s, t);
     struct port_set open = {0};
     port_watch_add_opened(&l->watch, &open);
     if (l->state == LISTENERS_READY) {
@@ -342,8 +365,7 @@ settle_listeners_of(struct scheduler *s, struct sched_task *t, struct servers ot
         judge_awaited(s, t, &open, others);
     }
     MU_VEC_RELEASE(&open);
-    return sooner_ms(note_overdue(s, t),
-                     port_watch_ask(s, t, l->state != LISTENERS_READY));
+    return sooner_ms(overdue_ms, port_watch_ask(s, t, l->state != LISTENERS_READY));
 }
 
 static void note_listening(const struct scheduler *s, struct sched_task *t)
@@ -359,31 +381,7 @@ static void note_listening(const struct scheduler *s, struct sched_task *t)
     MU_VEC_RELEASE(&open);
 }
 
-/* ---- ports that refuse the gateways ---- */
-
-uint16_t listeners_closed_port(const struct sched_task *t)
-{
-    const struct task_listeners *l = &task_rare(t)->listeners;
-    if (l->closed_port != 0 || l->state != LISTENERS_READY ||
-        l->watch.probed.count == 0) {
-        return l->is_in_grace ? 0 : l->closed_port;
-    }
-    const struct mu_app *def = exposing_version(t);
-    uint16_t unopened = 0;
-    bool serves = l->watch.lists_udp;
-    for (size_t i = 0; i < def->exposed_count; i++) {
-        uint16_t port = port_watch_target(t, def, &def->exposed[i]);
-        bool is_closed = port_watch_says_closed(&l->watch, port);
-        if (port_watch_says_lost(&l->watch, port) ||
-            (is_closed && def->exposed[i].host != NULL)) {
-            return port;
-        }
-        unopened = is_closed && unopened == 0 ? port : unopened;
-        serves |= port != 0 && !is_closed;
-    }
-    /* Many files publish a port that the server does not use, such as 443 beside 80. */
-    return l->is_overdue && !serves ? unopened : 0;
-}
+/* ---- other apps ---- */
 
 static bool has_domain(const struct mu_app *def)
 {
@@ -406,10 +404,11 @@ static bool may_watch_domains(const struct sched_task *t)
 }
 
 /* For an app that the rule of readiness.h does not cover. Nothing depends on the results
- * but listeners_closed_port(). Returns when to look again. */
+ * but refusing_port. Returns when to look again. */
 static uint64_t watch_domains(struct scheduler *s, struct sched_app *a)
 {
-    if (s->cfg.has_remote_master || !has_domain(a->def)) {
+    bool has_walked = a->listeners.next_walk_ms != 0; /* its last domain may be gone */
+    if (s->cfg.has_remote_master || !(has_walked || has_domain(a->def))) {
         return MU_NEVER_MS;
     }
     /* Such an app may have thousands of tasks, and each update marks it as dirty. */
@@ -427,6 +426,7 @@ static uint64_t watch_domains(struct scheduler *s, struct sched_app *a)
         if (task_rare(t)->listeners.is_overdue &&
             port_watch_begin_domains(t, exposing_version(t))) {
             again_ms = sooner_ms(again_ms, port_watch_ask(s, t, false));
+            task_edit_rare(t)->listeners.refusing_port = find_refusing_port(t);
         }
     }
     return again_ms;

@@ -29,10 +29,12 @@ struct task_listeners {
     struct port_watch watch;
     enum listeners_state state;
     uint16_t closed_port; /* the port to name to users; 0: none */
-    bool is_overdue;      /* it has had its time to open a port */
-    bool is_acceptable;   /* --allow-fewer-ports would end the wait for closed_port */
-    bool is_in_grace;     /* that wait ends by itself */
-    bool had_ports;       /* its predecessors have listened */
+    /* The same for a ready instance, but no release depends on it. */
+    uint16_t refusing_port;
+    bool is_overdue;    /* it has had its time to open a port */
+    bool is_acceptable; /* --allow-fewer-ports would end the wait for closed_port */
+    bool is_in_grace;   /* that wait ends by itself */
+    bool had_ports;     /* its predecessors have listened */
     /* It gets traffic before it is ready, because no other instance served. Final. */
     bool serves_early;
     bool blocks_release; /* despite LISTENERS_READY, because of closed_port */
@@ -60,8 +62,6 @@ static inline bool listeners_hold_traffic(const struct task_listeners *l)
 void listeners_begin(const struct scheduler *s, struct sched_task *t);
 /* Update the state of the app's tasks. Call this before the app's goal is pursued. */
 void listeners_settle(struct scheduler *s, struct sched_app *a);
-/* The port that t lacks, or that refuses the gateways, to show to users. 0: none. */
-uint16_t listeners_closed_port(const struct sched_task *t);
 /* Judge t by the results of its checks and by its ports. */
 struct verdict listeners_verdict(const struct sched_task *t);
 /* Call this when t has its definition. */
