@@ -306,7 +306,8 @@ def jobs_follow_the_release_and_errors_quote_no_value():
 
 
 def messages_use_the_terms_of_the_file():
-    web = service(environment={"A": "${V}"}, ports=["8123:80"], restart="always", healthcheck={"test": "test -e /ready", "interval": "1s"}, command="sh -c 'touch /ready; httpd -p 80; sleep 900'")
+    web = service(environment={"A": "${V}"}, ports=["8123:80"], restart="always", healthcheck={"test": "test -e /ready", "interval": "1s"},
+                  command="sh -c 'touch /ready; httpd -p 80; sleep 900'")
     ci = Checkout("terms", "shop/terms", {"web": web})
     ci("variables", "set", "V", given=MARK)
     ci("up", "--wait")

@@ -41,7 +41,8 @@ services:
 """
 SITE = """
 services:
-  web: {image: probe, command: ready web, restart: on-failure, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./app:/app"], x-muster: {mounts: {/app: {sendIgnored: [vendor]}}}}
+  web: {image: probe, command: ready web, restart: on-failure, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./app:/app"],
+        x-muster: {mounts: {/app: {sendIgnored: [vendor]}}}}
 """
 # The peer's name is in no definition, so only the hosts can tell of these calls.
 CALLER = """
