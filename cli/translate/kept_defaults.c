@@ -165,7 +165,9 @@ static bool is_running_worker(const struct stored_service *s)
     bool has_ended =
         cli_is(row, "status", "finished") || cli_integer(row, "given_up") > 0;
     /* After is_restarted_worker(), the user gets a line that keeps more. */
-    return has_field(row, "worker") && cli_integer(s->task, "instances") > 0 &&
+    return has_field(row, "worker") &&
+           (cli_integer(s->task, "instances") > 0 ||
+            cli_integer(s->a->json, "instances") > 0) &&
            !has_ended && cmp_restarts_by_old_default(s->task) &&
            !gets_visitors(s->a->json) && !is_restarted_worker(s);
 }

@@ -146,7 +146,8 @@ def a_running_worker_loses_no_restarts_in_silence(leader, folder):
             ({}, worker, own(maxRestarts=3), False),
             ({"restart": "on-failure"}, worker, {}, False),
             ({"restart": "no"}, worker, {}, False),
-            ({"scale": 0}, worker, {}, False)]:
+            ({"scale": 0}, worker, {}, True),
+            ({"scale": 0}, worker, {"scale": 0}, False)]:
         leader.rows = [row]
         write(folder, before)
         current = leader.translate(folder, {})

@@ -1,8 +1,8 @@
 /* Tells the workers and scripts among the Compose services from the servers. A worker
  * whose file has no `restart` stays down after a failure.
  *
- * A service is a server if it has a published port or a domain, or if one of its
- * instances has ever been seen listening or healthy. That observation is the stored mark
+ * A service is a server if it has had a published port or a domain, or if one of its
+ * instances has ever been seen listening or healthy. That fact is the stored mark
  * `was_server` of a version, and each later version inherits it. Pure. */
 #ifndef MU_APPS_MACHINE_APPS_WORKERS_H
 #define MU_APPS_MACHINE_APPS_WORKERS_H

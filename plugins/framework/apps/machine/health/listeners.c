@@ -482,8 +482,9 @@ static void mark_server(struct sched_app *a)
         workers_was_seen_serving(a)) {
         return;
     }
-    /* A leader of 0.6.0 has stored only the ports. */
-    bool is_server = a->listeners.known.count > 0;
+    /* A leader of 0.6.0 has stored only the ports. A published service gets the mark too,
+     * or it would lose its restarts with its last port. */
+    bool is_server = a->listeners.known.count > 0 || !workers_include(a, a->def);
     TASK_WALK(walk, a);
     for (const struct sched_task *t; !is_server && (t = task_walk_next(&walk)) != NULL;) {
         is_server = shows_server(t);
