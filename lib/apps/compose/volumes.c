@@ -1,12 +1,9 @@
 /* See volumes.h. */
 #include "apps/compose/volumes.h"
 
-#include <stdio.h>
-
 #include "apps/app_borrows.h"
 #include "apps/compose/conventions.h"
 #include "base/alloc.h"
-#include "base/hash.h"
 
 static struct plug_volume_meaning whole_source(uint32_t kind, const char *source)
 {
@@ -17,20 +14,6 @@ static struct plug_volume_meaning whole_source(uint32_t kind, const char *source
 bool plug_volume_is_file(const char *volume)
 {
     return plug_has_made_name(volume, PLUG_NAME_OF_FILE);
-}
-
-/* The checksum in the name is that of its first word, a colon and the path. */
-bool plug_volume_is_named_after(const char *volume, const char *path)
-{
-    if (plug_kind_of_made_name(volume) != MU_COMPOSE_BOTH) {
-        return false;
-    }
-    mu_auto_free char *whole =
-        mu_xasprintf("%.*s:%s", (int)strcspn(volume, "-"), volume, path);
-    char checksum[sizeof("0a1b2c3d")];
-    (void)snprintf(checksum, sizeof(checksum), "%08x",
-                   mu_crc32c(0, whole, strlen(whole)));
-    return strcmp(strrchr(volume, '-') + 1, checksum) == 0;
 }
 
 static struct plug_volume_meaning meaning_of_path(const struct mu_app *app,
