@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "apps/compose/conventions.h"
 #include "base/alloc.h"
 #include "cli/described.h"
 #include "cli/exit_status.h"
@@ -55,7 +54,8 @@ static struct place shown_at(struct search *h, const json_t *app, const char *ta
     }
     const json_t *entry = cmp_stored_volume(app, cli_text(mount, "target"));
     const char *volume = cli_text(mount, "volume"), *path = cli_text(entry, "hostPath");
-    if (!plug_has_made_name(volume, PLUG_NAME_OF_DIRECTORY) ||
+    if (!plug_compose_is_relative(cli_mount_kind(mount)) ||
+        cli_volume_has_one_file(volume) || volume[0] == '\0' ||
         !cmp_lies_in(path, volume)) {
         return (struct place){0};
     }
@@ -272,10 +272,14 @@ is_hidden(struct search *h, const json_t *app, const char *target, struct place 
 {
     size_t i;
     const json_t *mount;
-    bool is = any_place_at(h, app, target).volume == NULL &&
-              (before.has_code || cli_find(mounts_of(app), "target", target) != NULL);
+    bool is_covered = cli_find(mounts_of(app), "target", target) != NULL;
+    bool is =
+        any_place_at(h, app, target).volume == NULL && (before.has_code || is_covered);
     json_array_foreach (mounts_of(app), i, mount) {
-        is &= !lies_in_place(before, shown_at(h, app, cli_text(mount, "target")));
+        const char *other = cli_text(mount, "target");
+        bool is_beneath =
+            is_covered && cmp_lies_in(target, other) && strcmp(target, other) != 0;
+        is &= is_beneath || !lies_in_place(before, shown_at(h, app, other));
     }
     return is;
 }

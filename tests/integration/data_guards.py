@@ -345,6 +345,9 @@ def a_target_keeps_its_data_when_the_code_moves():
         for mounts in [], ["./app:/app/app"]:
             write(*mounts, cache="./queue:/queue")
             p.refuses("would no longer get the files", [(up, None)], flag=r"The mount \./(\w+):/app/\1 would keep(?s:.*)--allow-data-loss")
+        write(".:/app", f"{p.dir}:/app/data", cache="./queue:/queue")
+        works, said = p.attempt(up, who="admin")
+        check(not works and "written to ./data: order." in said, "a path of the host hides no data", said)
         (p.dir / "data").mkdir()
         (p.dir / "data/local").write_text("of the laptop")
         (p.dir / "app/data").mkdir()
