@@ -11,8 +11,7 @@
 #define PLUG_LABEL_ATTACHED "MUSTER_COMPOSE_ATTACHED"
 /* The first app id of a renamed service, from which its host names are derived. */
 #define PLUG_LABEL_FIRST_ID "MUSTER_COMPOSE_FIRST_ID"
-/* The ID of an image that has no digest. Agents ignore it, but a change restarts the
- * task. */
+/* The ID of an image that has no digest. See images/ids.h. */
 #define PLUG_LABEL_IMAGE_ID "MUSTER_COMPOSE_IMAGE_ID"
 
 #endif

@@ -16,6 +16,9 @@
 /* `name` is that of a pushed image, or NULL if the masters have no copy. */
 typedef void (*plug_copy_cb)(void *arg, const char *name);
 
+enum plug_need { PLUG_NEED_UNKNOWN, PLUG_NEEDED, PLUG_UNNEEDED };
+typedef void (*plug_need_cb)(void *arg, enum plug_need need);
+
 struct plug_pushed_calls {
     uint32_t struct_size;
     /* On an agent: serve the image from hold() to release(). Each hold() needs one
@@ -55,6 +58,12 @@ struct plug_pushed_calls {
     bool (*find_copy)(void *instance, const char *claim, plug_copy_cb cb, void *arg);
     /* After this, cb does not run. Accepts an `arg` that has asked for nothing. */
     void (*forget_copy)(void *instance, const void *arg);
+    /* On an agent: ask the leader whether a current or previous release names an image
+     * by one of these tags or IDs. After true, cb runs once, later. */
+    bool (*ask_need)(void *instance,
+                     const struct mu_strings *names,
+                     plug_need_cb cb,
+                     void *arg);
 };
 
 static inline bool plug_needs_image_store(const struct mu_task_info *task)

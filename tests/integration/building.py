@@ -251,6 +251,39 @@ def builds_on_a_host():
         check(left() == foreign | made[3], "all other images stay")
 
 
+def a_build_stays_while_a_release_needs_it():
+    def left():
+        return set(docker("images", "-q", "--no-trunc").split()) & set(ids.values())
+
+    def run(image, instances):
+        c.accepted("PUT", "/v2/apps/blog/web?force=true", {"args": ["sleep", "1000"], "cpus": 0.1, "mem": 32, "instances": instances, "taskKillGracePeriodSeconds": 0,
+                                                           "container": {"type": "DOCKER", "docker": {"image": image}}})
+        c.wait_quiet()
+    ids = {}
+    for name in "oldest", "previous", "current", "of-job", "unused":
+        subprocess.run(["docker", "build", "-t", name, "-"], input=f"FROM busybox\nLABEL name={name}\n", text=True, capture_output=True, check=True)
+        ids[name], fnv = docker("image", "inspect", "--format={{.Id}}", name), 0xcbf29ce484222325
+        for byte in f"{name}:latest".encode():
+            fnv = (fnv ^ byte) * 0x100000001b3 % 2**64
+        docker("tag", name, f"localhost:5052/shop/web/muster_build:name-{fnv:016x}")
+    with Cluster() as c:
+        local = c.processes[0]
+        for name in "oldest", "previous", "current":
+            run(name, 1)
+        run("current", 0)
+        c.accepted("POST", "/v1/jobs", {"id": "blog.report", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "docker": {"image": "of-job"}}})
+        local.stop()
+        # The agent spares a build for an hour after it has first seen it.
+        put(c.dir / "work/meta/docker-images.json", {"images": [{"id": each, "ref": "", "tag": "", "used": n} for n, each in enumerate(ids.values())]})
+        local.args.append("--image_gc_config=" + json.dumps({"image_disk_headroom": 1, "image_disk_watch_interval": {"nanoseconds": 200_000_000}}))
+        local.start()
+        wait(lambda: not left() & {ids["oldest"], ids["unused"]}, "a full disk takes the builds that no release needs", every=0.2)
+        check(left() == {ids["previous"], ids["current"], ids["of-job"]}, "the job keeps its image, and the stopped app also its way back", ids, left())
+        c.accepted("DELETE", "/v1/jobs/blog.report")
+        c.accepted("DELETE", "/v2/groups/blog?force=true")
+        wait(lambda: not left(), "the images of a removed project go", every=0.2)
+
+
 def a_push_outlives_its_leader():
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-building-"))
     s = Masters(root)
@@ -283,4 +316,4 @@ if __name__ == "__main__":
     os.environ.update(MUSTER_IMAGES_DISK_RESERVE="1MB", MUSTER_ZK_SESSION_TIMEOUT="4secs", DOCKER_BUILDKIT="0")
     # The first test compares all images of the engine.
     cluster.main(*cluster.if_docker(builds_on_a_host), *cluster.if_docker(the_image_comes_from_the_build), *cluster.if_docker(one_master),
-                 *cluster.if_docker(a_push_outlives_its_leader))
+                 *cluster.if_docker(a_build_stays_while_a_release_needs_it), *cluster.if_docker(a_push_outlives_its_leader))

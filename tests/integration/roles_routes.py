@@ -282,6 +282,7 @@ GET /muster/directions
 GET /muster/history-rows
 GET /muster/images/agents/blobs/{hex}
 GET /muster/images/agents/copy
+GET /muster/images/agents/need
 GET /muster/images/masters/blobs/{hex}
 GET /muster/images/masters/have
 GET /muster/images/masters/wanted

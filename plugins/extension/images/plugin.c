@@ -8,6 +8,7 @@
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "logins.h"
+#include "needs.h"
 #include "platforms.h"
 #include "readers.h"
 #include "registry.h"
@@ -80,6 +81,12 @@ static bool find_copy(void *instance, const char *claim, plug_copy_cb cb, void *
 static void forget_copy(void *instance, const void *arg)
 {
     img_claims_forget(&((struct images *)instance)->claims, arg);
+}
+
+static bool
+ask_need(void *instance, const struct mu_strings *names, plug_need_cb cb, void *arg)
+{
+    return img_needs_ask(&((struct images *)instance)->env, names, cb, arg);
 }
 
 static void *unpack_blobs(void *instance,
@@ -258,6 +265,7 @@ static int images_start(void *instance, struct mu_error *err)
     int rc = img_routes_add(&m->routes, err);
     rc = rc < 0 ? rc : img_copies_serve(&m->copies, err);
     rc = rc < 0 ? rc : img_readers_serve(&m->records, err);
+    rc = rc < 0 ? rc : img_needs_serve(&m->records, err);
     rc = rc < 0 ? rc : img_keeper_serve(&m->keeper, err);
     rc = rc < 0 ? rc : img_logins_serve(&m->logins, err);
     rc = rc < 0 ? rc : img_records_open(&m->records, err);
@@ -309,10 +317,19 @@ static void images_destroy(void *instance)
 }
 
 static const struct mu_api_ops images_ops = {sizeof(images_ops), images_attach};
-static const struct plug_pushed_calls pushed_calls = {
-    sizeof(pushed_calls), hold_image, release_image, trouble_of_image,
-    refusal_of_image,     only_copy,  unpack_blobs,  img_unpack_cancel,
-    img_unpack_progress,  copy_for,   find_copy,     forget_copy};
+static const struct plug_pushed_calls pushed_calls = {sizeof(pushed_calls),
+                                                      hold_image,
+                                                      release_image,
+                                                      trouble_of_image,
+                                                      refusal_of_image,
+                                                      only_copy,
+                                                      unpack_blobs,
+                                                      img_unpack_cancel,
+                                                      img_unpack_progress,
+                                                      copy_for,
+                                                      find_copy,
+                                                      forget_copy,
+                                                      ask_need};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
 static const struct plug_group_images_calls group_calls = {sizeof(group_calls),

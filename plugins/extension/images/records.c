@@ -453,14 +453,9 @@ static void note_app(void *arg, const void *data)
     }
 }
 
-struct versions {
-    struct img_version *v; /* each holds a reference to its definition */
-    size_t count, cap;
-};
-
 static void note_version(void *arg, const void *data)
 {
-    struct versions *all = arg;
+    struct img_versions *all = arg;
     const struct mu_app_row *row = data;
     all->v = plug_grow(all->v, all->count, &all->cap, sizeof(*all->v));
     all->v[all->count++] = (struct img_version){.app = mu_app_ref(row->app),
@@ -468,20 +463,35 @@ static void note_version(void *arg, const void *data)
                                                 .is_good = row->is_known_good};
 }
 
+int img_versions_read(const struct mu_core *core,
+                      uint32_t view,
+                      const char *id,
+                      struct img_versions *out)
+{
+    return core->query(core, view, id, note_version, out);
+}
+
+void img_versions_release(struct img_versions *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        mu_app_unref(all->v[i].app);
+    }
+    free(all->v);
+    *all = (struct img_versions){0};
+}
+
 static int walk_versions(struct walk *w, uint32_t view, const char *id)
 {
-    const struct mu_core *core = w->r->env->core;
-    struct versions all = {0};
-    int rc = core->query(core, view, id, note_version, &all);
+    struct img_versions all = {0};
+    int rc = img_versions_read(w->r->env->core, view, id, &all);
     /* A deployment may go back to an earlier version by itself. */
     w->runs = plug_is_listed(&w->deploying, id);
     img_judge_versions(all.v, all.count, w->runs);
     for (size_t i = 0; i < all.count; i++) {
         w->need = all.v[i].need;
         note_user(w, id, all.v[i].app);
-        mu_app_unref(all.v[i].app);
     }
-    free(all.v);
+    img_versions_release(&all);
     return rc;
 }
 

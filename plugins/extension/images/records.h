@@ -73,6 +73,16 @@ void img_records_each_copy(const struct img_records *r,
                            const char *claim,
                            img_copy_cb cb,
                            void *arg);
+struct img_versions {      /* zeroed: empty */
+    struct img_version *v; /* each holds a reference to its definition */
+    size_t count, cap;
+};
+/* `view` is MU_Q_APP_VERSIONS or MU_Q_POD_VERSIONS. Release `out` after an error too. */
+int img_versions_read(const struct mu_core *core,
+                      uint32_t view,
+                      const char *id,
+                      struct img_versions *out);
+void img_versions_release(struct img_versions *all);
 /* Returns a negative code if the apps or jobs cannot be read now. */
 int img_find_users(struct img_records *r);
 /* Return a phrase if images may have users that the leader cannot find, or else NULL. */

@@ -3,8 +3,10 @@
 
 #include "base/hash.h"
 #include "base/map.h"
-#include "containers/images/pins.h"
+#include "containers/images/built.h"
+#include "containers/images/ids.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
 
 enum { RECORD_HEAD_BYTES = 450, RECORD_BLOB_BYTES = 106, RECORD_COPY_BYTES = 160 };
 
@@ -15,7 +17,7 @@ static uint64_t hash_text(uint64_t hash, const char *text)
 
 uint64_t img_hash_images(const struct mu_app *app)
 {
-    uint64_t hash = 0;
+    uint64_t hash = hash_text(0, plug_image_id_of(app));
     for (size_t i = 0; i < plug_image_count(app); i++) {
         const struct plug_image image = plug_image_at(app, i);
         hash = hash_text(hash_text(hash, image.name), image.digest);
@@ -50,6 +52,25 @@ void img_judge_versions(struct img_version *v, size_t count, bool is_deploying)
     if (before != NULL && before->need == IMG_OLD) {
         before->need = IMG_PREVIEWED;
     }
+}
+
+bool img_names_build(const struct mu_app *app, const struct mu_strings *names)
+{
+    const char *id = plug_image_id_of(app);
+    bool does = id != NULL && plug_is_listed(names, id);
+    for (size_t i = 0; !does && i < plug_image_count(app); i++) {
+        const struct plug_image image = plug_image_at(app, i);
+        if (!plug_image_is_by_tag(&image)) {
+            continue;
+        }
+        mu_auto_free char *own = plug_image_plain_name(image.name);
+        for (size_t k = 0; !does && k < names->count; k++) {
+            mu_auto_free char *name = plug_image_plain_name(names->v[k]);
+            /* An administrator may write an ID in place of a name. */
+            does = strcmp(own, name) == 0 || strcmp(image.name, names->v[k]) == 0;
+        }
+    }
+    return does;
 }
 
 enum img_need img_need_of_copy(enum img_need need)

@@ -33,6 +33,9 @@ uint64_t img_hash_images(const struct mu_app *app);
 /* `v` has the versions of one app, the newest first. */
 void img_judge_versions(struct img_version *v, size_t count, bool is_deploying);
 
+/* Does the definition name an image without a digest by one of these tags or IDs? */
+bool img_names_build(const struct mu_app *app, const struct mu_strings *names);
+
 /* A copy always gives way, because its registry has the image too. `need` is the need
  * that a pushed image with the same users would have. */
 enum img_need img_need_of_copy(enum img_need need);

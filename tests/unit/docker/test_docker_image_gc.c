@@ -189,6 +189,25 @@ static void a_refused_removal_does_not_block_the_removal_of_other_images(void **
     end(x);
 }
 
+static void without_the_leader_a_build_stays_and_a_pulled_image_goes(void **state)
+{
+    static const char with_build[] = "[{\"Id\":\"sha256:built\",\"RepoTags\":["
+                                     "\"localhost:5052/a/muster_build:build-1\"]},"
+                                     "{\"Id\":\"sha256:old\",\"RepoTags\":[\"old:1\"]}]";
+    struct fixture *x = *state;
+    begin(x, always_short);
+    pull(x, "old");
+    two_looks(x);
+    fake_answer(fake_take(&x->host, CONTAINERS), 200, "[]");
+    fake_answer(fake_take(&x->host, IMAGES), 200, with_build);
+    fake_answer(fake_take(&x->host, "DELETE " V "/images/sha256:old"), 200, "[]");
+    fake_turn(&x->host);
+    fake_answer(fake_take(&x->host, CONTAINERS), 200, "[]");
+    fake_answer(fake_take(&x->host, IMAGES), 200, with_build);
+    assert_int_equal(fake_pending(&x->host), 0);
+    end(x);
+}
+
 static void an_image_that_was_pulled_before_a_restart_is_still_removed(void **state)
 {
     struct fixture *x = *state;
@@ -306,6 +325,7 @@ int main(void)
         TEST(unused_images_are_removed_one_by_one_while_the_disk_is_too_full),
         TEST(the_removal_of_images_stops_when_the_disk_has_enough_free_space),
         TEST(a_refused_removal_does_not_block_the_removal_of_other_images),
+        TEST(without_the_leader_a_build_stays_and_a_pulled_image_goes),
         TEST(an_image_that_was_pulled_before_a_restart_is_still_removed),
         TEST(no_image_is_removed_while_the_disk_has_enough_free_space),
         TEST(an_agent_that_pulled_nothing_does_nothing),

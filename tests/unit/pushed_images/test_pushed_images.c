@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "containers/compose_labels.h"
 #include "containers/images/repository.h"
 #include "extension/images/codec.h"
 #include "extension/images/keeping.h"
@@ -249,6 +250,41 @@ static void a_moved_tag_is_another_image(void **state)
     (void)state;
     assert_int_equal(hash_of_tag(SHA("a")), hash_of_tag(SHA("a")));
     assert_int_not_equal(hash_of_tag(SHA("a")), hash_of_tag(SHA("b")));
+}
+
+static void a_definition_needs_a_build_only_without_a_digest(void **state)
+{
+    static const struct {
+        const char *image, *digest, *id;
+        bool is_needed;
+    } rows[] = {
+        {"shop-web", NULL, NULL, true},
+        {"docker.io/library/shop-web:latest", NULL, NULL, true},
+        {"shop-web", MU_DIGEST_PENDING, NULL, true},
+        {"other", NULL, SHA("a"), true},
+        {SHA("a"), NULL, NULL, true},
+        {"shop-web:2", NULL, SHA("b"), false},
+        {"shop-web", SHA("b"), SHA("a"), false},
+        {"localhost:5052/shop/web@" SHA("a"), NULL, NULL, false},
+    };
+    struct mu_strings names = {0};
+    (void)state;
+    mu_strings_add(&names, SHA("a"));
+    mu_strings_add(&names, "shop-web:latest");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        mu_auto_free char *image = plug_strdup(rows[i].image);
+        struct mu_app app = {.has_container = true, .image = image};
+        if (rows[i].digest != NULL) {
+            mu_pairs_add(&app.image_digests, "", rows[i].digest);
+        }
+        if (rows[i].id != NULL) {
+            mu_pairs_add(&app.labels, PLUG_LABEL_IMAGE_ID, rows[i].id);
+        }
+        assert_int_equal(img_names_build(&app, &names), rows[i].is_needed);
+        mu_pairs_release(&app.image_digests);
+        mu_pairs_release(&app.labels);
+    }
+    mu_strings_release(&names);
 }
 
 static void a_blob_with_a_receipt_is_not_of_a_lost_registry(void **state)
@@ -553,6 +589,7 @@ int main(void)
         cmocka_unit_test(only_as_many_images_give_way_as_help),
         cmocka_unit_test(copies_give_way_to_a_copy_only_if_that_helps),
         cmocka_unit_test(a_moved_tag_is_another_image),
+        cmocka_unit_test(a_definition_needs_a_build_only_without_a_digest),
         cmocka_unit_test(a_blob_with_a_receipt_is_not_of_a_lost_registry),
         cmocka_unit_test(a_redirect_never_leaves_tls),
         cmocka_unit_test(the_warning_comes_before_a_release_is_refused),

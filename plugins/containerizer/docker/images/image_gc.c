@@ -16,6 +16,7 @@
 #include "containers/images/disk.h"
 #include "containers/images/pins.h"
 #include "engine/engine.h"
+#include "interfaces/pushed_images.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
@@ -186,6 +187,7 @@ struct dkr_image_gc {
     struct dkr_stock stock;
     char removing[DKR_ENGINE_ID_SIZE];
     bool removes_name; /* only one of that image's names goes */
+    bool lacks_leader; /* in this round */
 };
 
 /* ---- one round ---- */
@@ -225,6 +227,14 @@ static bool is_needed(void *arg, const char *ref)
            dkr_containers_start_from(gc->in, ref);
 }
 
+/* Skip the chosen image for the rest of the round. */
+static void hold_chosen(struct dkr_image_gc *gc)
+{
+    for (size_t i = 0; i < gc->file.list.count; i++) {
+        gc->file.list.v[i].is_held |= dkr_equal(gc->file.list.v[i].id, gc->removing);
+    }
+}
+
 static void on_removed(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_image_gc *gc = arg;
@@ -240,14 +250,10 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
         pulled_file_save(&gc->file);
     } else if (reply->outcome == DKR_REFUSED) {
         /* The engine still needs the image, although the lists of containers and images
-         * show no reason. Skip this image for the rest of the round, and go on with the
-         * next image. */
+         * show no reason. */
         host->log(host, gc->has_warned ? MU_DEBUG : MU_WARN, "image not removed",
                   "image=%s reason=%s", gc->removing, reply->text);
-        for (size_t i = 0; i < gc->file.list.count; i++) {
-            gc->file.list.v[i].is_held = gc->file.list.v[i].is_held ||
-                                         dkr_equal(gc->file.list.v[i].id, gc->removing);
-        }
+        hold_chosen(gc);
     } else {
         end_round(gc); /* the engine is unavailable */
         return;
@@ -255,6 +261,62 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
     /* Measure again after each image, so that no more images are removed than
      * necessary. */
     measure(gc);
+}
+
+static void remove_chosen(struct dkr_image_gc *gc)
+{
+    const char *name = dkr_stock_extra_name(&gc->stock, gc->removing);
+    struct mu_buf path;
+    mu_buf_init(&path, PATH_MAX_BYTES);
+    (void)mu_buf_puts(&path, "/images/");
+    dkr_url_encode(&path, name != NULL ? name : gc->removing);
+    gc->removes_name = name != NULL;
+    /* Without "force", the engine refuses to remove an image that is in use. */
+    ask(gc, "DELETE", mu_buf_str(&path), on_removed);
+    mu_buf_release(&path);
+}
+
+static void remove_one(struct dkr_image_gc *gc);
+
+static void on_need_known(void *arg, enum plug_need need)
+{
+    struct dkr_image_gc *gc = arg;
+    const struct mu_host *host = gc->in->host;
+    if (gc->in->is_stopping) {
+        end_round(gc);
+    } else if (need == PLUG_UNNEEDED) {
+        remove_chosen(gc);
+    } else {
+        host->log(host, gc->has_warned ? MU_DEBUG : MU_INFO,
+                  need == PLUG_NEEDED
+                      ? "built image stays, because a release needs it"
+                      : "built images stay, because the leader cannot tell their users",
+                  "image=%s", gc->removing);
+        gc->lacks_leader = need == PLUG_NEED_UNKNOWN;
+        hold_chosen(gc);
+        remove_one(gc);
+    }
+    plug_jobs_end(&gc->in->jobs);
+}
+
+/* Returns false if the chosen image must stay. Otherwise the round goes on later. */
+static bool begin_removal(struct dkr_image_gc *gc)
+{
+    struct mu_strings names = {0};
+    if (!dkr_stock_names_of_build(&gc->stock, gc->removing, &names)) {
+        remove_chosen(gc);
+        return true;
+    }
+    void *instance = NULL;
+    const struct plug_pushed_calls *images =
+        gc->lacks_leader ? NULL : plug_pushed_find(gc->in->host, &instance);
+    bool has_asked =
+        images != NULL && images->ask_need(instance, &names, on_need_known, gc);
+    if (has_asked) {
+        plug_jobs_begin(&gc->in->jobs);
+    }
+    mu_strings_release(&names);
+    return has_asked;
 }
 
 static void remove_one(struct dkr_image_gc *gc)
@@ -267,31 +329,24 @@ static void remove_one(struct dkr_image_gc *gc)
     if (dkr_pulled_adopt(&gc->file.list, &gc->stock, host->wall_ms(host)) > 0) {
         pulled_file_save(&gc->file);
     }
-    const struct dkr_pulled *image =
-        dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc);
-    if (image == NULL) {
-        if (!gc->has_warned) {
-            /* Log this once, not at every measurement. */
-            host->log(
-                host, MU_WARN,
-                "disk of the docker engine is almost full, and no image that Muster "
-                "pulled can be removed",
-                "disk=%s", gc->measured_dir);
+    const struct dkr_pulled *image;
+    while ((image = dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc)) !=
+           NULL) {
+        memcpy(gc->removing, image->id, sizeof(gc->removing));
+        if (begin_removal(gc)) {
+            return;
         }
-        gc->has_warned = true;
-        end_round(gc);
-        return;
+        hold_chosen(gc);
     }
-    const char *name = dkr_stock_extra_name(&gc->stock, image->id);
-    struct mu_buf path;
-    memcpy(gc->removing, image->id, sizeof(gc->removing));
-    mu_buf_init(&path, PATH_MAX_BYTES);
-    (void)mu_buf_puts(&path, "/images/");
-    dkr_url_encode(&path, name != NULL ? name : image->id);
-    gc->removes_name = name != NULL;
-    /* Without "force", the engine refuses to remove an image that is in use. */
-    ask(gc, "DELETE", mu_buf_str(&path), on_removed);
-    mu_buf_release(&path);
+    if (!gc->has_warned) {
+        /* Log this once, not at every measurement. */
+        host->log(host, MU_WARN,
+                  "disk of the docker engine is almost full, and no image that Muster "
+                  "pulled can be removed",
+                  "disk=%s", gc->measured_dir);
+    }
+    gc->has_warned = true;
+    end_round(gc);
 }
 
 static void on_images(void *arg, const struct dkr_reply *reply)
@@ -438,6 +493,7 @@ static void on_watch_due(void *arg)
     struct dkr_image_gc *gc = arg;
     gc->timer = NULL;
     gc->is_busy = true;
+    gc->lacks_leader = false;
     for (size_t i = 0; i < gc->file.list.count; i++) {
         /* The engine may allow the removal by now. */
         gc->file.list.v[i].is_held = false;

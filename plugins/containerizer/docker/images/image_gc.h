@@ -1,6 +1,7 @@
 /* Frees space when the disk with the engine's images gets full. It removes only images
  * that Muster pulled or built, and that no task uses. pulled.h decides which images may
- * be removed.
+ * be removed. A build may be the only copy of its image, so it stays unless the leader
+ * says that no release needs it.
  *
  * The agent stores a list of the images that it pulled. A crash or a full
  * disk may leave an image out of this list. Such an image is never removed. The agent

@@ -273,6 +273,24 @@ struct dkr_pulled *dkr_pulled_oldest(const struct dkr_pulled_list *l,
     return oldest;
 }
 
+bool dkr_stock_names_of_build(const struct dkr_stock *s,
+                              const char *id,
+                              struct mu_strings *out)
+{
+    const struct dkr_image_seen *seen = find(s, id);
+    assert(seen != NULL);
+    if (!has_mark(seen, "")) {
+        return false;
+    }
+    mu_strings_add(out, seen->id);
+    for (size_t i = 0; i < seen->tag_count; i++) {
+        if (!plug_image_is_mark(seen->names.v[i])) {
+            mu_strings_add(out, seen->names.v[i]);
+        }
+    }
+    return true;
+}
+
 const char *dkr_stock_extra_name(const struct dkr_stock *s, const char *id)
 {
     const struct dkr_image_seen *seen = find(s, id);

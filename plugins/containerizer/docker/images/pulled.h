@@ -3,8 +3,9 @@
  *
  * An image may be removed only if it meets all of these conditions. No container uses it,
  * not even a stopped container or a container of another program. No other image is built
- * on it. No task is about to start from it. All its names are Muster's. Among such
- * images, the least recently used image is removed first. */
+ * on it. No task is about to start from it. All its names are Muster's. A build
+ * also needs the leader's consent (image_gc.c). Among such images, the least recently
+ * used image is removed first. */
 #ifndef DKR_IMAGES_PULLED_H
 #define DKR_IMAGES_PULLED_H
 
@@ -71,6 +72,11 @@ struct dkr_pulled *dkr_pulled_oldest(const struct dkr_pulled_list *l,
                                      const struct dkr_stock *s,
                                      bool (*is_needed)(void *arg, const char *ref),
                                      void *arg);
+/* If the image is a build, add its id and the tags that a definition may name, and return
+ * true. Any other image of the list can be pulled again. */
+bool dkr_stock_names_of_build(const struct dkr_stock *s,
+                              const char *id,
+                              struct mu_strings *out);
 /* The engine removes an image by its id only if it has one tag and repository at most.
  * Return a name that must go before that, or NULL. The name belongs to `s`. */
 const char *dkr_stock_extra_name(const struct dkr_stock *s, const char *id);
