@@ -7,7 +7,6 @@ import http.client
 import json
 import os
 import pathlib
-import re
 import select
 import shutil
 import signal
@@ -278,6 +277,7 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         p("up", "--wait")
         before, other = p.ids("web"), p.ids("other")
         build("second")
+        second = subprocess.check_output(["docker", "images", "-q", "rebuilt"], text=True).strip()
         p("up", "--wait", "--no-recreate")
         p("up", "--wait", "other")
         check(p.ids("web") == before, "the options that spare a service hold")
@@ -291,13 +291,17 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         deploy("second")
         build("first")  # from the cache, so the image is older than the containers
         deploy("first")
-        advice = re.search(r"web does not get its earlier image back.*'(docker tag \S+ rebuilt)'", " ".join(p("rollback").stderr.split()))
-        check(advice, "a rollback says that it cannot restore the image")
-        subprocess.run(advice[1].split(), check=True)
-        p("restart", "web")
-        check(p("exec", "web", "cat", "/version", who="operator").stdout.split() == ["second"], "its advice restores the image")
+        p("rollback")
+        check(p("exec", "web", "cat", "/version", who="operator").stdout.split() == ["second"], "a deployer's rollback restores the image")
+        build("third")
+        deploy("third")
+        before = p.ids("web")
+        subprocess.run(["docker", "rmi", second], capture_output=True, check=True)
+        said = " ".join(p("rollback", status=1).stderr.split())
+        check("image is gone" in said and p.ids("web") == before, "a rollback without its image fails, and stops nothing", said)
+        p("diff")
         build("broken", "USER missing")
-        with p.begin("up", "--wait") as broken:  # it would wait for a rollback, which has no other image
+        with p.begin("up", "--wait") as broken:  # it would wait for the rollback
             check(any(b"has failed" in line for line in broken.stdout), "the release fails")
         build("fixed")
         deploy("fixed")

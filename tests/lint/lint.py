@@ -39,7 +39,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
                      "lib/apps/applying/manual.h", "lib/apps/applying/old_passwords.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
                      "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h",
-                     "lib/containers/compose_labels.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
+                     "lib/containers/compose_labels.h", "lib/containers/images/ids.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",
                      "lib/apps/compose/codec_write.h", "lib/apps/compose/derive.h", "lib/apps/compose/volumes.h", "lib/apps/image_repository.h",
                      "lib/apps/prepared_view.h", "lib/views/clone_view.h", "lib/views/distant_view.h", "lib/peers/versions.h", "lib/views/runtimes.h",

@@ -54,6 +54,7 @@ dkr_driver_sources = dkr_log_files + files(
     'images/ahead.c',
     'images/dirs.c',
     'images/syncs.c',
+    'images/earlier.c',
     'images/facts.c',
     'images/image_gc.c',
     'images/pulls.c',

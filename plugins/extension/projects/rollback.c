@@ -10,8 +10,8 @@
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
 #include "codec_records.h"
-#include "containers/compose_labels.h"
 #include "containers/images/codec_credentials.h"
+#include "containers/images/ids.h"
 #include "kit/texts.h"
 #include "rights/walls.h"
 #include "setting_owners.h"
@@ -253,23 +253,6 @@ static bool may_keep_credentials(const struct way_back *w, const struct prj_app 
     return w->v != NULL && !w->is_automatic && has_run_with_credentials(a);
 }
 
-/* Hosts start an image without a digest by its tag, which a rollback cannot move. */
-static void warn_of_replaced_image(struct way_back *w,
-                                   const struct mu_app *app,
-                                   const struct mu_app *now)
-{
-    const char *old_id = mu_pairs_get(&app->labels, PLUG_LABEL_IMAGE_ID);
-    const char *id = mu_pairs_get(&now->labels, PLUG_LABEL_IMAGE_ID);
-    if (old_id != NULL && id != NULL && strcmp(old_id, id) != 0 &&
-        plug_same_text(app->image, now->image)) {
-        prj_plan_warn(w->plan,
-                      mu_xasprintf("%s does not get its earlier image back, because that "
-                                   "was replaced on the host. Run 'docker tag %s %s' "
-                                   "there, and restart the service.",
-                                   plug_app_name(now), old_id, app->image));
-    }
-}
-
 static bool take_app_back(struct way_back *w, const struct prj_change *c)
 {
     const struct prj_app *present = prj_survey_app(&w->j->survey, c->id);
@@ -308,7 +291,6 @@ static bool take_app_back(struct way_back *w, const struct prj_change *c)
     }
     if (now != NULL) {
         plug_protection_lost(now, app, &w->plan->warnings);
-        warn_of_replaced_image(w, app, now);
     }
     return true;
 }
@@ -547,6 +529,28 @@ check_data(const struct prj *p, const struct prj_plan *plan, struct mu_error *er
     return 0;
 }
 
+/* The app scheduler returns to an image without a digest only if it has that version. */
+static int check_images(const struct prj_plan *plan, struct mu_error *err)
+{
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        const struct prj_app_step *s = &plan->apps.v[i];
+        if (s->verb != PRJ_VERB_RESTORE || s->before == NULL || s->pins_of_ms != 0) {
+            continue;
+        }
+        const char *id = plug_image_id_of(s->after), *now = plug_image_id_of(s->before);
+        if (id != NULL && now != NULL && strcmp(id, now) != 0 &&
+            plug_same_text(s->after->image, s->before->image)) {
+            return mu_fail(
+                err, MU_E_CONFLICT,
+                "%.60s cannot get its earlier image back, because that version "
+                "is too old. Give the tag to the image %.19s, and apply the "
+                "files of that release.",
+                s->after->id, id);
+        }
+    }
+    return 0;
+}
+
 static bool runs_on_volume(const struct mu_app *app, const struct plug_borrow *b)
 {
     return app != NULL && app->instances > 0 && !app->holds_only &&
@@ -675,6 +679,7 @@ int prj_plan_rollback(const struct prj *p,
                                          "go further back, name an earlier release.",
                                          target));
     }
+    rc = rc != 0 ? rc : check_images(plan, err);
     if (rc == 0 && (order->allowed & PLUG_GUARD_SHARED_DATA) == 0) {
         rc = check_handovers(plan, err);
     }

@@ -8,8 +8,10 @@
 #include <sys/statvfs.h>
 
 #include "base/alloc.h"
+#include "containers/images/ids.h"
 #include "fake_host.h"
 #include "images/codec_images.h"
+#include "images/earlier.h"
 #include "images/image_gc.h"
 #include "lib/test_host.h"
 
@@ -317,6 +319,74 @@ static void the_directory_of_containerd_is_read_from_its_configuration(void **st
     }
 }
 
+static void
+on_earlier(void *arg, enum dkr_outcome outcome, const char *id, const char *text)
+{
+    (void)text;
+    mu_text_set(arg, outcome != DKR_OK ? "refused" : id != NULL ? id : "tag");
+}
+
+static struct mu_task_info *
+labelled_task(const char *app, const char *image, const char *id)
+{
+    struct mu_task_info *task = mu_task_info_create();
+    snprintf(task->id.s, sizeof(task->id.s), "%s.2c4b4a5e-6f1d-1b0c-9d3c-0d6f5a3b7e11",
+             app);
+    task->container.image = mu_xstrdup(image);
+    mu_pairs_add(&task->labels, PLUG_LABEL_IMAGE_ID, id);
+    mu_pairs_add(&task->labels, PLUG_LABEL_EARLIER_IMAGE, id);
+    return task;
+}
+
+static void an_app_returns_only_to_an_image_that_it_has_run(void **state)
+{
+    static const struct {
+        const char *app, *image, *label;
+        int status; /* of the question about the recorded image; 0: none is asked */
+        const char *result;
+    } rows[] = {
+        {"shop_web", "web", "sha256:one", 200, "sha256:own"},
+        {"shop_web", "web", "sha256:one", 404, "refused"},
+        {"shop_web", "web", "sha256:two", 0, "tag"},
+        {"shop_web", "web", "sha256:foreign", 0, "refused"},
+        {"shop_web", "other", "sha256:one", 0, "refused"},
+        {"blog_web", "web", "sha256:one", 0, "refused"},
+        {"blog_web", "web", "sha256:own", 0, "refused"},
+    };
+    struct fixture *x = *state;
+    begin(x, always_short);
+    /* The second container has started after a rebuild. */
+    for (int i = 0; i < 2; i++) {
+        struct mu_task_info *task = labelled_task("shop_web", "web", "sha256:one");
+        dkr_earlier_note(&x->in, task, "c");
+        fake_answer(fake_take(&x->host, "GET " V "/containers/c/json"), 200,
+                    i == 0 ? "{\"Image\":\"sha256:own\"}" : "{\"Image\":\"sha256:two\"}");
+        fake_turn(&x->host);
+        mu_task_info_unref(task);
+    }
+    end(x);
+    begin(x, always_short);
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct mu_task_info *task =
+            labelled_task(rows[i].app, rows[i].image, rows[i].label);
+        mu_auto_free char *result = NULL;
+        struct dkr_call *call = NULL;
+        struct dkr_earlier_search s = {
+            .in = &x->in, .name = "tag", .call = &call, .cb = on_earlier, .arg = &result};
+        assert_true(dkr_earlier_prepare(&s, task));
+        dkr_earlier_find(&s);
+        fake_answer(fake_take(&x->host, "GET " V "/images/tag/json"), 200,
+                    "{\"Id\":\"sha256:two\"}");
+        if (rows[i].status != 0) {
+            fake_answer(fake_take(&x->host, "GET " V "/images/sha256:own/json"),
+                        rows[i].status, "{}");
+        }
+        assert_string_equal(result, rows[i].result);
+        mu_task_info_unref(task);
+    }
+    end(x);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -326,6 +396,7 @@ int main(void)
         TEST(the_removal_of_images_stops_when_the_disk_has_enough_free_space),
         TEST(a_refused_removal_does_not_block_the_removal_of_other_images),
         TEST(without_the_leader_a_build_stays_and_a_pulled_image_goes),
+        TEST(an_app_returns_only_to_an_image_that_it_has_run),
         TEST(an_image_that_was_pulled_before_a_restart_is_still_removed),
         TEST(no_image_is_removed_while_the_disk_has_enough_free_space),
         TEST(an_agent_that_pulled_nothing_does_nothing),

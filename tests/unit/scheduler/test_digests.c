@@ -4,6 +4,7 @@
 
 #include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
+#include "containers/images/ids.h"
 
 #define HEX(c) c c c c c c c c c c c c c c c c
 #define A "sha256:" HEX("aaaa")
@@ -506,6 +507,49 @@ static void a_restart_keeps_the_image_on_request(void **state)
     world_close(&w);
 }
 
+static struct mu_app *loaded_version(enum kind kind, const char *id)
+{
+    struct mu_app *a = version(kind, "1");
+    a->release = (struct mu_release_policy){0};
+    mu_pairs_add(&a->labels, PLUG_LABEL_IMAGE_ID, id);
+    return a;
+}
+
+static void assert_earlier_image(struct world *w, const char *id)
+{
+    assert_all_run(w, "i:1", 2);
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        const char *label = mu_pairs_get(&t->info->labels, PLUG_LABEL_EARLIER_IMAGE);
+        if (t->state == MU_TASK_RUNNING) {
+            assert_string_equal(label != NULL ? label : "", id);
+        }
+    }
+}
+
+static void only_a_return_to_an_image_id_ignores_the_tag(void **state)
+{
+    static const struct {
+        const char *id, *earlier;
+    } rows[] = {{B, ""}, {A, A}, {C, ""}, {B, B}};
+    struct world w;
+    (void)state;
+    open_with(&w, loaded_version(STOPS_FIRST, A));
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        size_t prepares = w.prepares;
+        deploy(&w, loaded_version(STOPS_FIRST, rows[i].id));
+        assert_earlier_image(&w, rows[i].earlier);
+        /* The host looks for the image before an instance stops. */
+        assert_int_equal(w.prepares > prepares, rows[i].earlier[0] != '\0');
+        world_crash(&w);
+        world_advance(&w, 30000);
+        fail_one(&w, "i:1");
+        world_advance(&w, 30000);
+        assert_earlier_image(&w, rows[i].earlier);
+    }
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -520,6 +564,7 @@ int main(void)
         cmocka_unit_test(the_copy_of_a_forgotten_version_keeps_its_digest),
         cmocka_unit_test(a_compose_service_changes_its_image_only_on_request),
         cmocka_unit_test(a_restart_keeps_the_image_on_request),
+        cmocka_unit_test(only_a_return_to_an_image_id_ignores_the_tag),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),

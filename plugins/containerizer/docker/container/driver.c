@@ -24,6 +24,7 @@
 #include "exec/terminal.h"
 #include "filled.h"
 #include "hook_runs.h"
+#include "images/earlier.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
 #include "kit/alloc.h"
@@ -327,6 +328,7 @@ static void end_launch(struct dkr_container *c, const struct dkr_effect *fx)
     dkr_image_gc_on_used(c->in->image_gc, c->image);
     if (fx->status == 0) {
         dkr_terminal_begin(c->in, c->machine.id, c->task);
+        dkr_earlier_note(c->in, c->task, c->machine.id);
         dkr_naming_claim(c);
     }
     const char *text = dkr_variables_hide(c->task, fx->text);
@@ -388,6 +390,9 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         end_launch(c, fx);
         break;
     case DKR_FX_RECOVERED:
+        if (fx->is_running) {
+            dkr_earlier_note(c->in, c->task, c->machine.id);
+        }
         dkr_naming_claim(c);
         dkr_report_recovered(c, fx->is_running, fx->exit);
         break;

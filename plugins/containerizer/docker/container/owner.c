@@ -7,6 +7,7 @@
 
 #include "apps/app_of_task.h"
 #include "base/parse.h"
+#include "codec_fallback.h"
 #include "codec_submounts.h"
 #include "containers/docker/describe.h"
 #include "containers/docker/hidden_data.h"
@@ -15,6 +16,7 @@
 #include "engine_calls.h"
 #include "image_volumes.h"
 #include "images/codec_images.h"
+#include "images/earlier.h"
 #include "images/names.h"
 #include "kit/alloc.h"
 #include "output/log_files.h"
@@ -42,6 +44,7 @@ struct dkr_owner {
     struct mu_task_info *task;
     char *sandbox, *parameter;
 
+    struct dkr_earlier_search earlier;
     char *image_id, *image_user;
     struct mu_strings image_volumes;
     struct dkr_image_volumes kept;
@@ -431,6 +434,36 @@ static void on_image_seen(void *arg, const struct dkr_reply *reply)
     }
 }
 
+static void inspect_image(struct dkr_owner *o)
+{
+    struct dkr_container *c = o->c;
+    struct mu_buf url;
+    mu_buf_init(&url, OWNER_PATH_MAX);
+    (void)mu_buf_puts(&url, "/images/");
+    dkr_url_encode(&url, c->image);
+    (void)mu_buf_puts(&url, "/json");
+    const struct dkr_ask ask = {
+        .method = "GET", .path = mu_buf_str(&url), .timeout_ms = OWNER_TIMEOUT_MS};
+    c->call = dkr_engine_ask(c->in->engine, &ask, on_image_seen, o);
+    mu_buf_release(&url);
+}
+
+static void
+on_earlier_found(void *arg, enum dkr_outcome outcome, const char *id, const char *text)
+{
+    struct dkr_owner *o = arg;
+    if (outcome != DKR_OK) {
+        owner_fail(o, outcome == DKR_REFUSED ? DKR_REFUSED : DKR_UNREACHED, 0, text);
+        return;
+    }
+    if (id != NULL) {
+        mu_text_set(&o->c->image, id);
+        o->c->has_fallback_image = true;
+        dkr_fallback_encode(o->c);
+    }
+    inspect_image(o);
+}
+
 void dkr_owner_create(struct dkr_container *c)
 {
     if (c->knows_user) {
@@ -443,15 +476,16 @@ void dkr_owner_create(struct dkr_container *c)
     o->sandbox = plug_strdup(c->sandbox);
     o->parameter = plug_strdup(c->user_parameter);
     c->owner = o;
-    struct mu_buf url;
-    mu_buf_init(&url, OWNER_PATH_MAX);
-    (void)mu_buf_puts(&url, "/images/");
-    dkr_url_encode(&url, c->image);
-    (void)mu_buf_puts(&url, "/json");
-    const struct dkr_ask ask = {
-        .method = "GET", .path = mu_buf_str(&url), .timeout_ms = OWNER_TIMEOUT_MS};
-    c->call = dkr_engine_ask(c->in->engine, &ask, on_image_seen, o);
-    mu_buf_release(&url);
+    o->earlier = (struct dkr_earlier_search){.in = c->in,
+                                             .name = c->image,
+                                             .call = &c->call,
+                                             .cb = on_earlier_found,
+                                             .arg = o};
+    if (dkr_earlier_prepare(&o->earlier, c->task)) {
+        dkr_earlier_find(&o->earlier);
+    } else {
+        inspect_image(o);
+    }
 }
 
 void dkr_owner_cancel(struct dkr_container *c)

@@ -8,6 +8,7 @@
 #include "containers/docker/text.h"
 #include "containers/images/credentials.h"
 #include "containers/images/kept.h"
+#include "earlier.h"
 #include "image_gc.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
@@ -43,7 +44,9 @@ struct dkr_ahead {
     struct plug_credentials_search *search;
     struct dkr_call *call;
     struct dkr_image_wait *wait;
-    mu_status_cb cb; /* one of these two is set */
+    struct dkr_earlier_search earlier;
+    bool needs_earlier; /* then that search comes before the pull */
+    mu_status_cb cb;    /* one of these two is set */
     mu_resolved_cb resolved;
     void *arg;
 };
@@ -186,12 +189,30 @@ static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step)
     mu_buf_release(&path);
 }
 
+static void
+on_ahead_earlier(void *arg, enum dkr_outcome outcome, const char *id, const char *text)
+{
+    struct dkr_ahead *a = arg;
+    if (outcome != DKR_OK) {
+        ahead_end(a, outcome == DKR_REFUSED ? MU_E_INVALID : MU_E_UNAVAILABLE, text,
+                  NULL);
+    } else if (id != NULL) {
+        ahead_end(a, 0, "", NULL);
+    } else {
+        ahead_begin_step(a, AHEAD_PULL);
+    }
+}
+
 static void on_ahead_credentials(void *arg, const struct plug_credentials *found)
 {
     struct dkr_ahead *a = arg;
     a->search = NULL;
     a->login = plug_strdup(found->login.header);
     a->origin = plug_strdup(found->origin);
+    if (a->needs_earlier) {
+        dkr_earlier_find(&a->earlier);
+        return;
+    }
     ahead_begin_step(a, a->resolved == NULL ? AHEAD_PULL
                         : a->force          ? AHEAD_ASK_REGISTRY
                                             : AHEAD_INSPECT);
@@ -219,6 +240,10 @@ static int ahead_start(const struct dkr_ahead *caller,
     a->image = dkr_image_with_tag(c->image);
     a->force = c->force_pull;
     a->claim = a->resolved == NULL ? plug_claim_of_task(spec->task) : NULL;
+    a->earlier = (struct dkr_earlier_search){
+        .in = in, .name = a->image, .call = &a->call, .cb = on_ahead_earlier, .arg = a};
+    a->needs_earlier =
+        a->resolved == NULL && dkr_earlier_prepare(&a->earlier, spec->task);
     in->aheads = a;
     const struct plug_credentials_ask ask = {.sandbox = spec->sandbox,
                                              .image = a->image,

@@ -142,6 +142,13 @@ int dkr_decode_image(const char *body,
     return take_image(root, out) ? 0 : mu_fail(err, MU_E_INVALID, "image without an id");
 }
 
+char *dkr_decode_image_of_container(const char *body, size_t len)
+{
+    json_auto_t *root = load(body, len, JSON_OBJECT, "container", NULL);
+    char id[DKR_ENGINE_ID_SIZE];
+    return copy_id(id, text_of(root, "Image")) ? plug_strdup(id) : NULL;
+}
+
 void dkr_decode_digest(const char *body,
                        size_t len,
                        const char *ref,
@@ -212,7 +219,12 @@ char *dkr_encode_pulled(const struct dkr_pulled_list *l)
                                                     "ref", image->ref, "tag", image->tag,
                                                     "used", (json_int_t)image->used_ms));
     }
-    json_auto_t *root = json_pack("{s:O}", "images", list);
+    json_auto_t *runs = json_object();
+    for (size_t i = 0; i < l->runs.count; i++) {
+        (void)json_object_set_new(runs, l->runs.v[i].key,
+                                  json_string(l->runs.v[i].value));
+    }
+    json_auto_t *root = json_pack("{s:O,s:O}", "images", list, "runs", runs);
     return json_dumps(root, JSON_INDENT(1));
 }
 
@@ -235,6 +247,13 @@ int dkr_decode_pulled(const char *text,
         if (copy_id(id, text_of(entry, "id")) && used_ms >= 0 && used_ms < 0x1p53) {
             dkr_pulled_add(out, id, text_of(entry, "ref"), text_of(entry, "tag"),
                            (int64_t)used_ms);
+        }
+    }
+    const char *key;
+    json_object_foreach (json_object_get(root, "runs"), key, entry) {
+        char id[DKR_ENGINE_ID_SIZE];
+        if (json_is_string(entry) && copy_id(id, json_string_value(entry))) {
+            mu_pairs_add(&out->runs, key, id);
         }
     }
     return 0;

@@ -27,6 +27,8 @@ MU_NODISCARD int dkr_decode_storage(const char *body,
 /* Return containerd's data directory, given the text of its config.toml. The caller frees
  * it. */
 char *dkr_decode_containerd_root(const char *toml);
+/* The image's id from the answer about one container, or NULL. The caller frees it. */
+char *dkr_decode_image_of_container(const char *body, size_t len);
 /* Decode the answer to an inspect call for one image. The caller releases *out. */
 MU_NODISCARD int dkr_decode_image(const char *body,
                                   size_t len,

@@ -35,6 +35,7 @@ enum {
      * the stored time is older than this. Otherwise each start of a task would write the
      * file. */
     STORE_USE_MS = 3600000,
+    RUNS_MAX = 4096,
 };
 
 /* Keeps the list of pulled images in <work_dir>/meta/docker-images.json. Each change
@@ -633,6 +634,23 @@ void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref)
             }
         }
     }
+}
+
+const char *dkr_image_gc_get_run(const struct dkr_image_gc *gc, const char *key)
+{
+    return mu_pairs_get(&gc->file.list.runs, key);
+}
+
+void dkr_image_gc_set_run(struct dkr_image_gc *gc, const char *key, const char *id)
+{
+    struct mu_pairs *runs = &gc->file.list.runs;
+    mu_pairs_set(runs, key, id);
+    if (runs->count > RUNS_MAX) {
+        free(runs->v[0].key);
+        free(runs->v[0].value);
+        memmove(runs->v, runs->v + 1, --runs->count * sizeof(*runs->v));
+    }
+    pulled_file_save(&gc->file);
 }
 
 void dkr_image_gc_on_engine_change(struct dkr_image_gc *gc)

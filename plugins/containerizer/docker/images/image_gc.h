@@ -29,6 +29,10 @@ void dkr_image_gc_stop(struct dkr_image_gc *gc);
 void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled);
 /* A container started from this image, or ended. */
 void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref);
+/* The records of earlier.h are stored with the list. The result is an image's id or NULL,
+ * and is valid until the next change. */
+const char *dkr_image_gc_get_run(const struct dkr_image_gc *gc, const char *key);
+void dkr_image_gc_set_run(struct dkr_image_gc *gc, const char *key, const char *id);
 /* The engine has gone or come back. It may keep its images in another place afterwards.
  */
 void dkr_image_gc_on_engine_change(struct dkr_image_gc *gc);

@@ -86,6 +86,7 @@ void dkr_pulled_release(struct dkr_pulled_list *l)
         release(&l->v[i]);
     }
     free(l->v);
+    mu_pairs_release(&l->runs);
     *l = (struct dkr_pulled_list){0};
 }
 

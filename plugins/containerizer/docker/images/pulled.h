@@ -26,6 +26,7 @@ struct dkr_pulled {
 struct dkr_pulled_list { /* zeroed: empty */
     struct dkr_pulled *v;
     size_t count;
+    struct mu_pairs runs; /* the records of earlier.h, the oldest first */
 };
 
 /* An image on the engine. */

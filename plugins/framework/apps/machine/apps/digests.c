@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "apps/compose_service.h"
-#include "containers/images/pins.h"
+#include "containers/images/ids.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
@@ -55,6 +55,29 @@ const struct mu_app *digests_last_good(const struct sched_app *a)
         }
     }
     return NULL;
+}
+
+const struct mu_app *digests_earlier_version(const struct sched_app *a,
+                                             const struct mu_app *def)
+{
+    const char *id = plug_image_id_of(def);
+    bool has_moved = false;
+    for (size_t i = id != NULL ? a->versions.count : 0; i-- > 0;) {
+        const struct mu_app *v = a->versions.v[i];
+        const char *own = plug_image_id_of(v);
+        bool is_same = texts_equal(own, id) && texts_equal(v->image, def->image);
+        if (is_same && has_moved) {
+            return v;
+        }
+        /* A removed service keeps its image's name, and loses its labels. */
+        has_moved |= !is_same && (own != NULL || !texts_equal(v->image, def->image));
+    }
+    return NULL;
+}
+
+const char *digests_earlier_id(const struct sched_app *a, const struct mu_app *def)
+{
+    return digests_earlier_version(a, def) != NULL ? plug_image_id_of(def) : NULL;
 }
 
 static bool has_same_images(const struct mu_app *a, const struct mu_app *b)

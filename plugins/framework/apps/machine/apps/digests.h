@@ -21,5 +21,12 @@ void digests_choose(const struct scheduler *s,
 void digests_renew(const struct scheduler *s, struct mu_app *app);
 /* The newest version that has not failed and is not pending. NULL: there is none. */
 const struct mu_app *digests_last_good(const struct sched_app *a);
+/* `def` is a version of the app, or its next one. Return the last version before another
+ * image if it has the same image ID as `def` (containers/images/ids.h), or else NULL. The
+ * tag has moved since that version. */
+const struct mu_app *digests_earlier_version(const struct sched_app *a,
+                                             const struct mu_app *def);
+/* The value of PLUG_LABEL_EARLIER_IMAGE for the tasks of `def`, or NULL. */
+const char *digests_earlier_id(const struct sched_app *a, const struct mu_app *def);
 
 #endif

@@ -18,6 +18,7 @@
 #include "launch/matcher.h"
 #include "launch/network.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
@@ -317,7 +318,7 @@ static void send_prepare(struct scheduler *s,
                                          .framework_id = s->framework_id,
                                          .agent_id = p->agent_id,
                                          .default_user = s->cfg.user};
-        ahead_info_add(&place, &m);
+        ahead_info_add(&place, digests_earlier_id(app_get(s, def->id), def), &m);
     }
     emit_send(s, &m);
 }
@@ -419,7 +420,7 @@ static bool prepare_successor(struct scheduler *s,
     uint32_t running = count_running(&a->tally);
     uint64_t count = g.def->every_host ? UINT32_MAX : g.count;
     if (s->cfg.has_remote_master || running > count || t->counted_class == CLASS_SICK ||
-        !ahead_info_is_needed(t->def, g.def)) {
+        (!ahead_info_is_needed(t->def, g.def) && digests_earlier_id(a, g.def) == NULL)) {
         return true;
     }
     struct mu_task_id id;

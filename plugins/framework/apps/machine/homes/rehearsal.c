@@ -118,7 +118,7 @@ static void add_user_of_home(const struct scheduler *s,
                                      .host_ports = no_ports,
                                      .port_count = plug_port_count(def)};
     if (must_fetch && !ahead_info_needs_stored_secret(def)) {
-        ahead_info_add(&place, m);
+        ahead_info_add(&place, NULL, m);
     }
     add_instance(&place, m);
 }

@@ -13,7 +13,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "containers/images/pins.h"
+#include "containers/images/ids.h"
 #include "containers/partners.h"
 #include "domain/task_patch.h"
 #include "launch/constraints.h"
@@ -22,6 +22,7 @@
 #include "launch/ports.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/ahead.h"
 #include "machine/homes/holders.h"
@@ -263,6 +264,7 @@ static const struct mu_task_info *describe_task(const struct scheduler *s,
     bool is_like = model->def == place->app && model->info->executor == NULL &&
                    !place->has_number && !partners_are_needed(place->app) &&
                    place->app->borrows.count == 0 &&
+                   plug_image_id_of(place->app) == NULL &&
                    model->enforces_role == place->enforces_role &&
                    strcmp(model->info->framework_id.s, place->framework_id.s) == 0;
     const struct mu_task_info *info =
@@ -279,6 +281,10 @@ static const struct mu_task_info *describe_task(const struct scheduler *s,
     if (partners_are_needed(place->app)) {
         mu_pairs_add(&built->labels, PLUG_LABEL_PARTNER,
                      task_rare(task_get(s, place->task_id.s))->partner);
+    }
+    const char *earlier = digests_earlier_id(app_get(s, place->app->id), place->app);
+    if (earlier != NULL) {
+        mu_pairs_set(&built->labels, PLUG_LABEL_EARLIER_IMAGE, earlier);
     }
     info = built;
     MU_AUTO_BUF(patch, TASK_PATCH_MAX);

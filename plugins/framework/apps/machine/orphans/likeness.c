@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "base/vec.h"
-#include "containers/images/pins.h"
+#include "containers/images/ids.h"
 #include "containers/linux_info.h"
 #include "domain/reservation.h"
 #include "domain/task.h"
@@ -351,6 +351,11 @@ static bool same_labels(const struct mu_pairs *runs, const struct mu_pairs *want
         if (is_confined || strcmp(wanted->v[i].key, PLUG_LABEL_CONFINED) != 0) {
             mu_pairs_add(&rest, wanted->v[i].key, wanted->v[i].value);
         }
+    }
+    /* This label follows from versions that the scheduler has lost. */
+    const char *earlier = mu_pairs_get(runs, PLUG_LABEL_EARLIER_IMAGE);
+    if (earlier != NULL) {
+        mu_pairs_set(&rest, PLUG_LABEL_EARLIER_IMAGE, earlier);
     }
     bool same = mu_pairs_equal(runs, &rest);
     mu_pairs_release(&rest);

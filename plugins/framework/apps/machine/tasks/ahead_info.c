@@ -6,7 +6,7 @@
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "containers/images/pins.h"
+#include "containers/images/ids.h"
 #include "domain/texts.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
@@ -118,6 +118,7 @@ static void add_pull_config(const struct mu_app *def,
 static void add_fetched_part(const struct task_place *place,
                              size_t i,
                              bool with_blobs,
+                             const char *earlier,
                              struct mu_msg *m)
 {
     const struct mu_app *def = place->app;
@@ -144,6 +145,9 @@ static void add_fetched_part(const struct task_place *place,
         t->container.force_pull = plug_image_is_forced(&part.image);
         add_pull_config(def, &part, t);
     }
+    if (earlier != NULL) {
+        mu_pairs_add(&t->labels, PLUG_LABEL_EARLIER_IMAGE, earlier);
+    }
     for (size_t k = 0; with_blobs && k < def->files.count; k++) {
         const struct mu_task_file *f = &def->files.v[k];
         if (f->kind == MU_FILE_BLOB) {
@@ -156,13 +160,13 @@ static void add_fetched_part(const struct task_place *place,
 
 void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m)
 {
-    add_fetched_part(place, i, false, m);
+    add_fetched_part(place, i, false, NULL, m);
 }
 
-void ahead_info_add(const struct task_place *place, struct mu_msg *m)
+void ahead_info_add(const struct task_place *place, const char *earlier, struct mu_msg *m)
 {
     for (size_t i = 0; i < plug_image_count(place->app); i++) {
-        add_fetched_part(place, i, true, m);
+        add_fetched_part(place, i, true, earlier, m);
     }
 }
 

@@ -13,8 +13,11 @@ bool ahead_info_is_needed(const struct mu_app *old, const struct mu_app *def);
  * task's id, and is the same on all masters. */
 void ahead_info_id(const struct mu_app *def, const char *old_id, struct mu_task_id *out);
 /* Add a task to m for each container that has an image or downloads. The tasks have only
- * the members that the fetching needs. The host and the ports of `place` are not used. */
-void ahead_info_add(const struct task_place *place, struct mu_msg *m);
+ * the members that the fetching needs. The host and the ports of `place` are not used.
+ * `earlier` is the value of PLUG_LABEL_EARLIER_IMAGE, or NULL. */
+void ahead_info_add(const struct task_place *place,
+                    const char *earlier,
+                    struct mu_msg *m);
 /* The same for the container with the index i alone. An app has one container. */
 void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m);
 /* Does the pull of an image need a secret that the cluster stores? */

@@ -1,0 +1,151 @@
+/* See earlier.h. */
+#include "earlier.h"
+
+#include <stdio.h>
+
+#include "apps/app_of_task.h"
+#include "codec_images.h"
+#include "containers/docker/text.h"
+#include "containers/images/ids.h"
+#include "image_gc.h"
+#include "kit/alloc.h"
+
+enum { EARLIER_TIMEOUT_MS = 30000, EARLIER_PATH_MAX = 4096 };
+
+/* Returns NULL if the task has a digest, or lacks the label. The name is a part of the
+ * key, because a client may change the image and keep the labels. */
+static char *key_of_run(const struct mu_task_info *task, const char *id)
+{
+    struct plug_app_id app;
+    const char *name = task->container.image;
+    if (id == NULL || strlen(id) >= DKR_ENGINE_ID_SIZE || name == NULL ||
+        strchr(name, '@') != NULL || !plug_app_of_task(task->id.s, &app)) {
+        return NULL;
+    }
+    return plug_format("%s %s %s", app.s, name, id);
+}
+
+static struct dkr_call *inspect_object(struct dkr_instance *in,
+                                       const char *kind,
+                                       const char *name,
+                                       dkr_reply_cb cb,
+                                       void *arg)
+{
+    MU_AUTO_BUF(path, EARLIER_PATH_MAX);
+    (void)mu_buf_printf(&path, "/%s/", kind);
+    dkr_url_encode(&path, name);
+    (void)mu_buf_puts(&path, "/json");
+    const struct dkr_ask ask = {
+        .method = "GET", .path = mu_buf_str(&path), .timeout_ms = EARLIER_TIMEOUT_MS};
+    return dkr_engine_ask(in->engine, &ask, cb, arg);
+}
+
+/* ---- the records ---- */
+
+struct run_note {
+    struct dkr_instance *in;
+    char *key, *label;
+};
+
+static void on_run_inspected(void *arg, const struct dkr_reply *reply)
+{
+    mu_auto_free struct run_note *n = arg;
+    mu_auto_free char *id = reply->outcome == DKR_OK
+                                ? dkr_decode_image_of_container(reply->body, reply->len)
+                                : NULL;
+    /* Each host may have its own build, so the ID may differ from the label. But a
+     * container that starts after a rebuild must not replace the record. */
+    if (id != NULL && (dkr_equal(id, n->label) ||
+                       dkr_image_gc_get_run(n->in->image_gc, n->key) == NULL)) {
+        dkr_image_gc_set_run(n->in->image_gc, n->key, id);
+    }
+    free(n->key);
+    free(n->label);
+}
+
+void dkr_earlier_note(struct dkr_instance *in,
+                      const struct mu_task_info *task,
+                      const char *container)
+{
+    const char *label = mu_pairs_get(&task->labels, PLUG_LABEL_IMAGE_ID);
+    mu_auto_free char *key = in->is_stopping ? NULL : key_of_run(task, label);
+    if (key == NULL) {
+        return;
+    }
+    const char *recorded = dkr_image_gc_get_run(in->image_gc, key);
+    if (recorded == NULL || !dkr_equal(recorded, label)) {
+        struct run_note *n = PLUG_NEW(struct run_note);
+        *n = (struct run_note){in, mu_steal(&key), plug_strdup(label)};
+        (void)inspect_object(in, "containers", container, on_run_inspected, n);
+    }
+}
+
+/* ---- the search ---- */
+
+static void refuse_earlier(const struct dkr_earlier_search *s)
+{
+    /* The advice comes early, because a status cuts long messages. */
+    mu_auto_free char *text = plug_format(
+        "the release's earlier image %s. Deploy again, or give the tag '%.256s' to the "
+        "image %s there",
+        s->recorded[0] != '\0' ? "is gone from the host"
+                               : "is not known to have run on the host",
+        s->name, s->wanted);
+    s->cb(s->arg, DKR_REFUSED, NULL, text);
+}
+
+static bool is_missing(const struct dkr_reply *reply)
+{
+    return reply->outcome == DKR_REFUSED && reply->http_status == 404;
+}
+
+static void on_recorded_inspected(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_earlier_search *s = arg;
+    *s->call = NULL;
+    if (is_missing(reply)) {
+        refuse_earlier(s);
+    } else {
+        s->cb(s->arg, reply->outcome, s->recorded, reply->text);
+    }
+}
+
+static void on_tag_inspected(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_earlier_search *s = arg;
+    struct dkr_image_seen seen = {0};
+    *s->call = NULL;
+    bool is_wanted = reply->outcome == DKR_OK &&
+                     dkr_decode_image(reply->body, reply->len, &seen, NULL) == 0 &&
+                     dkr_equal(seen.id, s->wanted);
+    dkr_seen_release(&seen);
+    if (is_wanted || (reply->outcome != DKR_OK && !is_missing(reply))) {
+        s->cb(s->arg, reply->outcome, NULL, reply->text);
+    } else if (s->recorded[0] != '\0') {
+        *s->call = inspect_object(s->in, "images", s->recorded, on_recorded_inspected, s);
+    } else if (is_missing(reply)) {
+        /* A registry may have the image. The launch searches again after its pull. */
+        s->cb(s->arg, DKR_OK, NULL, "");
+    } else {
+        refuse_earlier(s);
+    }
+}
+
+bool dkr_earlier_prepare(struct dkr_earlier_search *s, const struct mu_task_info *task)
+{
+    const char *wanted = mu_pairs_get(&task->labels, PLUG_LABEL_EARLIER_IMAGE);
+    mu_auto_free char *key = key_of_run(task, wanted);
+    if (key == NULL) {
+        return false;
+    }
+    const char *recorded = dkr_image_gc_get_run(s->in->image_gc, key);
+    (void)snprintf(s->wanted, sizeof(s->wanted), "%s", wanted); /* both fit */
+    (void)snprintf(s->recorded, sizeof(s->recorded), "%s",
+                   recorded != NULL ? recorded : "");
+    return true;
+}
+
+void dkr_earlier_find(struct dkr_earlier_search *s)
+{
+    *s->call = inspect_object(s->in, "images", s->name, on_tag_inspected, s);
+}
