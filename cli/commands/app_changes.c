@@ -12,6 +12,7 @@
 #include "base/parse.h"
 #include "cli/commands/deletion.h"
 #include "cli/commands/progress.h"
+#include "cli/commands/readiness.h"
 #include "cli/commands/run_ports.h"
 #include "cli/commands/transfer.h"
 #include "cli/connection/addresses.h"
@@ -670,6 +671,16 @@ static int check_deployment(struct cli_session *s, const char *id, bool *out_for
     return status;
 }
 
+static int await_rolled_back(struct cli_session *s, const char *id)
+{
+    json_auto_t *ids = json_pack("{s:b}", id, true);
+    struct mu_strings unready = {0};
+    int status = cli_await_readiness(s, (struct cli_readiness){.group = "/", .ids = ids},
+                                     &unready);
+    mu_strings_release(&unready);
+    return status;
+}
+
 /* Keep the present number of instances, so that a rollback does not scale down an app
  * that is under load. */
 static int deploy_old(struct cli_session *s,
@@ -703,7 +714,8 @@ static int deploy_old(struct cli_session *s,
         cli_reply_release(&r);
         return status;
     }
-    return cli_follow_way_back(s, &r, id, json_object_get(current, "definition"), old);
+    return cli_follow_way_back(s, &r, id, json_object_get(current, "definition"), old,
+                               await_rolled_back);
 }
 
 int cli_app_rollback(struct cli_session *s)

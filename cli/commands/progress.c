@@ -48,6 +48,7 @@ struct follow {
     const struct mu_strings *apps;
     enum cli_goal goal;
     const json_t *before, *after; /* of cli_follow_way_back(), else NULL */
+    cli_await_app_cb await_app;   /* likewise */
     bool has_ended; /* an instance of a new app has ended without a failure */
     struct cli_status_line status;
     json_t *outcome;    /* the answer of GET /muster/deployments/ID; NULL: none */
@@ -453,6 +454,21 @@ static int report_end(struct follow *f, const json_t *app)
     return is_whole ? CLI_DONE : CLI_FAILED;
 }
 
+/* A deployment can succeed with an unhealthy instance, or change nothing. */
+static int end_rollback(struct follow *f, const json_t *app)
+{
+    int status = cli_snapshots_have_followed(f->s, f->before, f->after)
+                     ? f->await_app(f->s, f->app)
+                     : CLI_FAILED;
+    if (status == CLI_DONE) {
+        return report_end(f, app);
+    }
+    if (f->s->wants_json) {
+        print_result(f, "incomplete");
+    }
+    return status;
+}
+
 /* The deployment is over. Either it has succeeded, or another change has replaced it. The
  * version of the app shows which of the two happened. */
 static int report_app(struct follow *f)
@@ -491,11 +507,8 @@ static int report_app(struct follow *f)
         }
     } else if (failure != NULL || f->has_ended) {
         status = report_failure(f, failure);
-    } else if (!cli_snapshots_have_followed(f->s, f->before, f->after)) {
-        status = CLI_FAILED;
-        if (f->s->wants_json) {
-            print_result(f, "incomplete");
-        }
+    } else if (f->after != NULL) {
+        status = end_rollback(f, app);
     } else {
         status = report_end(f, app);
     }
@@ -925,10 +938,15 @@ int cli_follow_way_back(struct cli_session *s,
                         struct cli_reply *reply,
                         const char *app,
                         const json_t *before,
-                        const json_t *after)
+                        const json_t *after,
+                        cli_await_app_cb await_app)
 {
-    const struct follow f = {
-        .s = s, .app = app, .goal = CLI_APP_RUNS, .before = before, .after = after};
+    const struct follow f = {.s = s,
+                             .app = app,
+                             .goal = CLI_APP_RUNS,
+                             .before = before,
+                             .after = after,
+                             .await_app = await_app};
     return follow_reply(f, reply);
 }
 

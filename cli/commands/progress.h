@@ -30,13 +30,17 @@ int cli_follow_change(struct cli_session *s,
 int cli_follow_apps(struct cli_session *s,
                     struct cli_reply *reply,
                     const struct mu_strings *apps);
-/* The same for an app that goes from the definition `before` back to `after`. It fails if
- * the files of a mounted folder have not gone back. */
+/* Returns the exit status. */
+typedef int (*cli_await_app_cb)(struct cli_session *s, const char *app);
+/* Like cli_follow_change(), for an app that goes from the definition `before` back to
+ * `after`. It fails if the files of a mounted folder have not gone back, or if
+ * `await_app` fails after the deployment. */
 int cli_follow_way_back(struct cli_session *s,
                         struct cli_reply *reply,
                         const char *app,
                         const json_t *before,
-                        const json_t *after);
+                        const json_t *after,
+                        cli_await_app_cb await_app);
 
 /* Print the error line for the `failure` of a deployment. */
 void cli_announce_failure(struct cli_session *s,

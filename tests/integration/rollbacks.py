@@ -109,6 +109,18 @@ def a_change_of_protection_is_skipped_and_marathon_undoes_it(c, user):
     check("backup" not in definition(c, "db"), "Marathon's rollback is exact")
 
 
+def a_rollback_fails_while_its_app_is_unhealthy(c, user):
+    sick = c.dir / "sick"
+    checks = {"healthChecks": [{"protocol": "COMMAND", "command": {"value": f"test ! -e {sick}"}, "intervalSeconds": 1, "delaySeconds": 0, "maxConsecutiveFailures": 0}]}
+    for seconds in 1, 2:
+        c.accepted("PUT", "/v2/apps/web", {**SMALL, **checks, "backoffSeconds": seconds})
+        c.wait_quiet()
+    user.run("app", "rollback", "web", "1")
+    sick.touch()
+    wait(lambda: c.app("web")["tasksUnhealthy"] == 1, "the app is unhealthy")
+    check("is unhealthy" in user.error("app", "rollback", "web", "1", code=1), "a rollback that restarts nothing looks at the app")
+
+
 def an_undone_release_says_what_went_back(c, user):
     user.run("secret", "set", "key", stdin="old")
     put(c, "web", "1", {"cmd": "cat key; exec sleep 1000", "instances": 1, "release": {"canary": 1, "watchSeconds": 0},
@@ -193,4 +205,4 @@ def in_a_cluster(test):
 if __name__ == "__main__":
     cluster.main(*map(in_a_cluster, (the_command_keeps_what_protects_an_app, a_change_of_protection_is_skipped_and_marathon_undoes_it, an_undone_release_says_what_went_back,
                                      a_domain_that_returns_gets_the_password, the_way_back_outlasts_scalings, only_the_jobs_of_a_release_get_its_version,
-                                     the_status_counts_the_rollbacks_that_it_does_not_name)))
+                                     the_status_counts_the_rollbacks_that_it_does_not_name, a_rollback_fails_while_its_app_is_unhealthy)))
