@@ -222,7 +222,7 @@ report_operation_failure(struct cli_session *s, json_t *o, const char *unready)
 
 /* The data is in place. Wait for the selected services, and for all that use the data. */
 static int conclude_operations(struct cli_session *s,
-                               const struct cli_selection *selection,
+                               const char *group,
                                const json_t *orders,
                                json_t *all)
 {
@@ -232,8 +232,7 @@ static int conclude_operations(struct cli_session *s,
                      ? cli_snapshots_confirm_restore(s, orders)
                      : CLI_DONE;
     if (status == CLI_DONE) {
-        status = cli_volumes_await_users(
-            s, selection->name == NULL ? selection->id : NULL, orders, &unready);
+        status = cli_volumes_await_users(s, group, orders, &unready);
     }
     for (size_t i = 0;
          (status == CLI_FAILED || status == CLI_TIMED_OUT) && i < json_array_size(all);
@@ -384,7 +383,8 @@ static int run_orders(struct cli_session *s,
     cli_status_line_release(&line);
     bool is_complete = status == CLI_DONE && !has_failed_operation(all);
     if (is_complete && waits && (moves || cli_find(orders, "kind", "restore") != NULL)) {
-        status = conclude_operations(s, selection, orders, all);
+        status = conclude_operations(s, selection->name == NULL ? selection->id : NULL,
+                                     orders, all);
     }
     status = tell_operations(s, all, waits, status);
     for (; next < json_array_size(orders); next++) {
@@ -721,6 +721,7 @@ moves_from(const json_t *operations, const json_t *volumes, const char *node)
 int cli_volumes_move_away(struct cli_status_line *line, const char *node)
 {
     struct cli_session *s = line->s;
+    json_auto_t *all = json_array();
     int status = CLI_DONE;
     while (status == CLI_DONE) {
         json_auto_t *backups = NULL;
@@ -743,6 +744,13 @@ int cli_volumes_move_away(struct cli_status_line *line, const char *node)
             (void)json_array_extend(moves, json_object_get(begun, "operations"));
         }
         status = status != CLI_DONE ? status : follow_operations(line, moves, true);
+        (void)json_array_extend(all, moves);
+    }
+    /* A borrower can start only after the last move. */
+    if (status == CLI_DONE && json_array_size(all) > 0) {
+        status = conclude_operations(s, NULL, all, all);
+        status =
+            has_failed_operation(all) ? tell_operations(s, all, true, status) : status;
     }
     return status;
 }

@@ -21,8 +21,9 @@ int cli_volumes_await_users(struct cli_session *s,
                             const json_t *owners,
                             struct mu_strings *out_unready);
 
-/* Move all instances with volumes away from the agent with the id `node`, one at a time.
- * Prints no JSON, and returns the exit status. */
+/* Move all instances with volumes away from the agent with the id `node`, one at a time,
+ * and wait until their services are ready. Prints no JSON, and returns the exit status.
+ */
 int cli_volumes_move_away(struct cli_status_line *line, const char *node);
 
 #endif

@@ -340,6 +340,10 @@ def a_restore_is_done_when_the_service_is_ready():
         said, last = restore("shop/db", 0)
         check(last["state"] == "done" and c.get("/muster/apps/shop/db")["healthy"] == 1, "the command has waited for the health check", said, last)
         gate.unlink()
+        c.join()
+        said = c.run("node", "drain", "old", "--move-volumes", code=1)
+        moves = [one for one in c.get("/muster/backups")["operations"] if one["kind"] == "move"]
+        check("has not begun" in said and {one["state"] for one in moves} == {"failed"}, "a drain waits for the services that it has moved", said, moves)
         said, last = restore("shop/db", 1)
         check(last["state"] == "failed" and "/shop/db" in last["reason"] and "is done" not in said, "the record has the command's result", said, last)
 
