@@ -346,6 +346,9 @@ def a_restore_is_done_when_the_service_is_ready():
         check("has not begun" in said and {one["state"] for one in moves} == {"failed"}, "a drain waits for the services that it has moved", said, moves)
         said, last = restore("shop/db", 1)
         check(last["state"] == "failed" and "/shop/db" in last["reason"] and "is done" not in said, "the record has the command's result", said, last)
+        c.run("volume", "restore", "shop/db", "--backup=latest", "--detach")
+        wait(lambda: any(one["kind"] == "restore" and one["id"] != last["id"] and "/shop/db was not ready" in one.get("reason", "") for one in c.get("/muster/backups")["operations"]),
+             "the leader records the same result without a waiting command", 120)
 
 
 def data_under_a_former_key_is_not_mistaken():

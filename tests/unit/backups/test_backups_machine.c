@@ -361,6 +361,33 @@ static void an_operation_that_ends_each_leader_is_given_up(void **state)
     assert_int_equal(simulate(BK_MOVE, blows, true).m.fault, BK_TOO_OFTEN);
 }
 
+static void a_finished_operation_fails_only_if_its_app_is_down(void **state)
+{
+    enum { S = BK_SETTLE_MS };
+    static const struct {
+        struct bk_app_facts facts;
+        enum bk_readiness result;
+    } rows[] = {
+        /* wanted, running, healthy, unhealthy, has_check, has_failed, waited_ms */
+        {{0, 0, 0, 0, true, true, S}, BK_READY},
+        {{2, 1, 1, 0, true, true, 0}, BK_READY},
+        {{1, 1, 0, 0, true, false, 10 * S}, BK_GETS_READY},
+        {{1, 1, 0, 0, true, false, BK_PATIENCE_MS + 1}, BK_UNREADY},
+        {{1, 1, 0, 1, true, false, S - 1}, BK_GETS_READY},
+        {{1, 1, 0, 1, true, false, S}, BK_UNREADY},
+        {{1, 1, 0, 0, false, false, 0}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, false, S}, BK_READY},
+        {{1, 1, 0, 0, false, true, S}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, true, 4 * S}, BK_READY},
+        {{1, 0, 0, 0, false, true, S}, BK_UNREADY},
+        {{1, 0, 0, 0, false, false, S}, BK_GETS_READY},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_int_equal(bk_judge_readiness(&rows[i].facts), rows[i].result);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +395,7 @@ int main(void)
         cmocka_unit_test(several_parts_die),
         cmocka_unit_test(each_part_dies_on_the_way_back),
         cmocka_unit_test(a_move_waits_for_its_borrowers),
+        cmocka_unit_test(a_finished_operation_fails_only_if_its_app_is_down),
         cmocka_unit_test(an_operation_that_ends_each_leader_is_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

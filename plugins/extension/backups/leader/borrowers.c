@@ -117,3 +117,53 @@ enum bk_borrowers bk_borrowers_look(const struct bk_env *env, json_t *record, ch
     }
     return worst;
 }
+
+/* ---- after the operation ---- */
+
+struct users_look {
+    const json_t *record;
+    uint64_t waited_ms;
+    enum bk_readiness worst;
+    char **id;
+};
+
+static void judge_user(void *arg, const void *data)
+{
+    struct users_look *l = arg;
+    const struct mu_app_row *row = data;
+    const struct mu_app *app = row->app;
+    const char *owner = plug_get_text(l->record, OPERATION.app);
+    int64_t ended_ms = plug_get_number(l->record, OPERATION.ended);
+    /* The operation does not answer for a later change of the app. */
+    if ((strcmp(app->id, owner) != 0 && !plug_borrows_from(app, owner, NULL)) ||
+        app->holds_only || app->version_ms > ended_ms) {
+        return;
+    }
+    uint32_t finished = row->ended - row->given_up;
+    struct bk_app_facts f = {
+        .wanted = app->instances > finished ? app->instances - finished : 0,
+        .running = row->running,
+        .healthy = row->healthy,
+        .unhealthy = row->unhealthy,
+        .has_failed = row->last_failure != NULL && row->last_failure->wall_ms >= ended_ms,
+        .waited_ms = l->waited_ms};
+    for (size_t i = 0; i < app->checks.count; i++) {
+        f.has_check |= app->checks.v[i].purpose == MU_CHECK_HEALTH;
+    }
+    enum bk_readiness own = bk_judge_readiness(&f);
+    if (own > l->worst) {
+        l->worst = own;
+        mu_text_set(l->id, app->id);
+    }
+}
+
+enum bk_readiness bk_users_look(const struct bk_env *env,
+                                const json_t *record,
+                                uint64_t waited_ms,
+                                char **out_id)
+{
+    struct users_look l = {record, waited_ms, BK_READY, out_id};
+    int rc = env->core->query(env->core, MU_Q_APPS, NULL, judge_user, &l);
+    rc = rc < 0 ? rc : env->core->query(env->core, MU_Q_PODS, NULL, judge_user, &l);
+    return rc < 0 ? BK_GETS_READY : l.worst;
+}

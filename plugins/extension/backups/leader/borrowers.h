@@ -14,5 +14,11 @@ void bk_borrowers_note(const struct bk_env *env, json_t *record);
  * *text with a sentence about one of them. The caller frees it. */
 enum bk_borrowers
 bk_borrowers_look(const struct bk_env *env, json_t *record, char **text);
+/* Judge the app of a finished operation, and all that borrow its volumes. With
+ * BK_UNREADY, *out_id is one of them. The caller frees it. */
+enum bk_readiness bk_users_look(const struct bk_env *env,
+                                const json_t *record,
+                                uint64_t waited_ms,
+                                char **out_id);
 
 #endif

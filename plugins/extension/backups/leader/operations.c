@@ -479,11 +479,59 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
     bk_action_store_end(o);
 }
 
+/* ---- the readiness of the services ---- */
+
+/* An operation does not wait for that, because in a row of operations, a service may need
+ * the next one. */
+static void watch_users(const struct bk_operation *o)
+{
+    struct bk_leader *l = o->env->leader;
+    l->watched = l->watched != NULL ? l->watched : json_object();
+    json_object_set_new(
+        l->watched, plug_get_text(o->end, OPERATION.app),
+        json_pack("{s:s}", OPERATION.id.key, plug_get_text(o->end, OPERATION.id)));
+}
+
+static bool is_group_changing(const struct bk_leader *l, const char *app_id)
+{
+    mu_list_each (struct bk_operation, o, &l->operations, link) {
+        if (o->machine.plan > BK_TRIAL &&
+            !plug_is_stranger(plug_get_text(o->record, OPERATION.app), app_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if the watch is over. */
+static bool look_at_users(struct bk_env *env, const char *app_id, json_t *watch)
+{
+    int64_t now_ms = (int64_t)env->host->now_ms(env->host);
+    json_t *r =
+        bk_find(env->leader->ended, OPERATION.id, plug_get_text(watch, OPERATION.id));
+    if (!plug_has_text(r, OPERATION.state, "done")) {
+        return true;
+    }
+    if (plug_get(watch, OPERATION.began) == NULL ||
+        is_group_changing(env->leader, app_id)) {
+        plug_set(watch, OPERATION.began, json_integer(now_ms));
+    }
+    mu_auto_free char *unready = NULL;
+    enum bk_readiness found = bk_users_look(
+        env, r, (uint64_t)(now_ms - plug_get_number(watch, OPERATION.began)), &unready);
+    if (found == BK_UNREADY) {
+        bk_operation_note_unready(env, r, unready);
+        bk_record_store(env, BK_OPERATIONS, r, NULL, NULL);
+    }
+    return found != BK_GETS_READY;
+}
+
 static void settle_end(struct bk_operation *o)
 {
     if (o->is_end_stored) {
         if (o->machine.plan > BK_TRIAL) {
             tell_end(o);
+            watch_users(o);
         }
         bk_operations_add(o->env, o->end, false);
         bk_operations_wake(o->env);
@@ -579,8 +627,16 @@ static void on_look(void *arg)
     mu_list_each_safe (struct bk_operation, o, &l->operations, link) {
         is_urgent = step_operation(o) || is_urgent;
     }
+    const char *app_id;
+    json_t *watch;
+    void *next;
+    json_object_foreach_safe (l->watched, next, app_id, watch) {
+        if (look_at_users(env, app_id, watch)) {
+            json_object_del(l->watched, app_id);
+        }
+    }
     env->host->gauge_set(env->host, "backups/operations", (double)l->operation_count);
-    if (l->step_timer == NULL && l->operation_count > 0) {
+    if (l->step_timer == NULL && l->operation_count + json_object_size(l->watched) > 0) {
         l->step_timer = env->host->timer_start(
             env->host, is_urgent ? LOOK_QUICKLY_MS : LOOK_MS, on_look, env);
     }
@@ -643,5 +699,6 @@ void bk_operations_drop(struct bk_env *env)
         free_operation(o);
     }
     json_array_clear(l->ended);
+    json_decref(mu_steal(&l->watched));
     env->host->timer_cancel(env->host, mu_steal(&l->step_timer));
 }

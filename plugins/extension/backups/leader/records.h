@@ -30,6 +30,9 @@ struct bk_leader {
     struct mu_list operations; /* struct bk_operation, oldest first */
     size_t operation_count;
     json_t *ended; /* records of operations, oldest first */
+    /* App id -> the `id` of its last restore or move, and when the wait for its
+     * services `began`. It is not stored. */
+    json_t *watched;
     struct mu_timer *step_timer, *schedule_timer;
     struct cron_zones *zones;
     struct bk_download *downloads;

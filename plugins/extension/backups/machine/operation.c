@@ -214,3 +214,17 @@ void bk_machine_answer(struct bk_machine *m, enum bk_answer answer)
         go_to(m, at == BK_BEGIN ? plans[m->plan] : m->at + 1);
     }
 }
+
+enum bk_readiness bk_judge_readiness(const struct bk_app_facts *f)
+{
+    bool has_settled = f->waited_ms >= BK_SETTLE_MS;
+    /* Without a check, only time tells a running task from one that will crash again. */
+    uint64_t proof_ms = f->has_failed ? 4 * BK_SETTLE_MS : BK_SETTLE_MS;
+    bool is_proven = f->has_check ? f->healthy >= f->running : f->waited_ms >= proof_ms;
+    if (f->wanted == 0 || (f->running > 0 && f->unhealthy == 0 && is_proven)) {
+        return BK_READY;
+    }
+    bool is_down = f->unhealthy > 0 || (f->has_failed && f->running == 0);
+    return (has_settled && is_down) || f->waited_ms > BK_PATIENCE_MS ? BK_UNREADY
+                                                                     : BK_GETS_READY;
+}

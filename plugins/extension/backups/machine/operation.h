@@ -133,4 +133,21 @@ void bk_machine_init(struct bk_machine *m, enum bk_plan plan, uint32_t attempts)
 enum bk_action bk_machine_next(struct bk_machine *m, const struct bk_view *v);
 void bk_machine_answer(struct bk_machine *m, enum bk_answer answer);
 
+/* ---- after a restore or a move ---- */
+
+/* Of several apps, the highest value counts. */
+enum bk_readiness { BK_READY, BK_GETS_READY, BK_UNREADY };
+/* An app may still show the failure for which a person has restored its data. */
+enum { BK_SETTLE_MS = 15 * 1000 };
+
+struct bk_app_facts {
+    uint32_t wanted, running, healthy, unhealthy;
+    bool has_check;
+    bool has_failed;    /* a task, since the operation has ended */
+    uint64_t waited_ms; /* since the last operation of the app's group */
+};
+/* A waiting client judges by the app's status, and reports a failure itself. This rule is
+ * for operations without such a client, so it fails only what that client would fail. */
+enum bk_readiness bk_judge_readiness(const struct bk_app_facts *f);
+
 #endif
