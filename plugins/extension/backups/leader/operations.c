@@ -492,10 +492,15 @@ static void watch_users(const struct bk_operation *o)
         json_pack("{s:s}", OPERATION.id.key, plug_get_text(o->end, OPERATION.id)));
 }
 
+static bool replaces_data(const struct bk_operation *o)
+{
+    return o->machine.plan == BK_RESTORE || o->machine.plan == BK_MOVE;
+}
+
 static bool is_group_changing(const struct bk_leader *l, const char *app_id)
 {
     mu_list_each (struct bk_operation, o, &l->operations, link) {
-        if (o->machine.plan > BK_TRIAL &&
+        if (replaces_data(o) &&
             !plug_is_stranger(plug_get_text(o->record, OPERATION.app), app_id)) {
             return true;
         }
@@ -531,6 +536,8 @@ static void settle_end(struct bk_operation *o)
     if (o->is_end_stored) {
         if (o->machine.plan > BK_TRIAL) {
             tell_end(o);
+        }
+        if (replaces_data(o)) {
             watch_users(o);
         }
         bk_operations_add(o->env, o->end, false);

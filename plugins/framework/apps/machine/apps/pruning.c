@@ -3,7 +3,6 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "machine/apps/digests.h"
 #include "machine/apps/known_good.h"
 #include "machine/apps/same_task.h"
 #include "machine/deployments/deployments.h"
@@ -117,13 +116,8 @@ void app_prunable(const struct scheduler *s,
         return;
     }
     mu_auto_free enum fate *fates = mu_xcalloc(count, sizeof(*fates));
-    /* Without this version, the app would run the tag's image again. */
-    const struct mu_app *earlier = s->cfg.max_versions > WAY_BACK_NEEDS + 1
-                                       ? digests_earlier_version(a, c->to)
-                                       : NULL;
-    for (size_t i = 0; i < count; i++) {
-        const struct mu_app *v = a->versions.v[i];
-        if (v == earlier || (c->back != NULL && v->version_ms == c->back->version_ms)) {
+    for (size_t i = 0; c->back != NULL && i < count; i++) {
+        if (a->versions.v[i]->version_ms == c->back->version_ms) {
             fates[i] = FATE_STAYS;
         }
     }
