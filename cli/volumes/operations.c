@@ -718,6 +718,60 @@ moves_from(const json_t *operations, const json_t *volumes, const char *node)
     return moves;
 }
 
+/* Return the rows of the copies that moves have left on the node. They include the moves
+ * of an earlier command that has failed. */
+static json_t *find_old_copies(const json_t *volumes, const char *node)
+{
+    size_t i;
+    json_t *row, *copies = json_array();
+    json_auto_t *in_use = json_array();
+    json_array_foreach (volumes, i, row) {
+        if (cli_volume_is_of_instance(row)) {
+            (void)json_array_append(in_use, row);
+        }
+    }
+    json_array_foreach (volumes, i, row) {
+        if (cli_is(row, "node", node) && cli_volume_is_given_up(row) &&
+            cli_find(in_use, "app", cli_text(row, "app")) != NULL) {
+            (void)json_array_append(copies, row);
+        }
+    }
+    return copies;
+}
+
+/* The moves of a drain are unrelated, so a service fails only those of its own data. */
+static int await_moved_services(struct cli_session *s,
+                                const json_t *apps,
+                                json_t *owners,
+                                json_t *moves)
+{
+    size_t i;
+    json_t *move;
+    struct mu_strings unready = {0};
+    (void)json_array_extend(owners, moves);
+    int status = json_array_size(owners) > 0
+                     ? cli_volumes_await_users(s, NULL, owners, &unready)
+                     : CLI_DONE;
+    json_array_foreach (moves, i, move) {
+        const char *app = cli_text(move, "app");
+        for (size_t k = 0; k < unready.count; k++) {
+            const json_t *loans =
+                json_object_get(cli_find(apps, "id", unready.v[k]), "borrows");
+            if (strcmp(unready.v[k], app) == 0 || cli_find(loans, "app", app) != NULL) {
+                report_operation_failure(s, move, unready.v[k]);
+                tell_operation_end(s, move);
+                break;
+            }
+        }
+    }
+    if (unready.count > 0) {
+        cli_hint(s, "This host may have the last working copy of that data. To drain it "
+                    "anyway, leave out --move-volumes.");
+    }
+    mu_strings_release(&unready);
+    return status;
+}
+
 int cli_volumes_move_away(struct cli_status_line *line, const char *node)
 {
     struct cli_session *s = line->s;
@@ -737,6 +791,12 @@ int cli_volumes_move_away(struct cli_status_line *line, const char *node)
             moves_from(json_object_get(backups, "operations"), volumes, node);
         if (json_array_size(moves) == 0) {
             json_auto_t *order = next_move(volumes, json_object_get(apps, "apps"), node);
+            /* A borrower can start only after the last move. */
+            if (order == NULL && status == CLI_DONE) {
+                json_auto_t *copies = find_old_copies(volumes, node);
+                return await_moved_services(s, json_object_get(apps, "apps"), copies,
+                                            all);
+            }
             if (order == NULL) {
                 break;
             }
@@ -745,12 +805,6 @@ int cli_volumes_move_away(struct cli_status_line *line, const char *node)
         }
         status = status != CLI_DONE ? status : follow_operations(line, moves, true);
         (void)json_array_extend(all, moves);
-    }
-    /* A borrower can start only after the last move. */
-    if (status == CLI_DONE && json_array_size(all) > 0) {
-        status = conclude_operations(s, NULL, all, all);
-        status =
-            has_failed_operation(all) ? tell_operations(s, all, true, status) : status;
     }
     return status;
 }

@@ -343,7 +343,10 @@ def a_restore_is_done_when_the_service_is_ready():
         c.join()
         said = c.run("node", "drain", "old", "--move-volumes", code=1)
         moves = [one for one in c.get("/muster/backups")["operations"] if one["kind"] == "move"]
-        check("has not begun" in said and {one["state"] for one in moves} == {"failed"}, "a drain waits for the services that it has moved", said, moves)
+        check("has not begun" in said and {one["app"]: one["state"] for one in moves} == {"/shop/db": "failed", "/shop/uploads": "done"},
+              "a drain waits for the services that it has moved", said, moves)
+        said = c.run("node", "drain", "old", "--move-volumes", "--gone", "--yes", code=1)
+        check("has not begun" in said, "a repeated drain keeps the host with the old copy", said)
         said, last = restore("shop/db", 1)
         check(last["state"] == "failed" and "/shop/db" in last["reason"] and "is done" not in said, "the record has the command's result", said, last)
         c.run("volume", "restore", "shop/db", "--backup=latest", "--detach")
