@@ -6,9 +6,9 @@
 #include "containers/compose_labels.h"
 #include "containers/images/pins.h"
 
-/* The app scheduler gives this label to the tasks of a version that has returned to an
- * earlier ID, or that a later image has replaced. The value is that ID. Such a task runs
- * the image of that time or fails, wherever the tag points. */
+/* The app scheduler gives this label to the tasks of a version that a rollback has
+ * returned to an earlier ID, or that a later image has replaced. The value is that ID.
+ * Such a task runs the image of that time or fails, wherever the tag points. */
 #define PLUG_LABEL_EARLIER_IMAGE "MUSTER_COMPOSE_EARLIER_IMAGE"
 
 static inline bool plug_image_is_by_tag(const struct plug_image *image)

@@ -11,7 +11,6 @@
 #include "apps/secret_names.h"
 #include "codec_records.h"
 #include "containers/images/codec_credentials.h"
-#include "containers/images/ids.h"
 #include "kit/texts.h"
 #include "rights/walls.h"
 #include "setting_owners.h"
@@ -529,28 +528,6 @@ check_data(const struct prj *p, const struct prj_plan *plan, struct mu_error *er
     return 0;
 }
 
-/* The app scheduler returns to an image without a digest only if it has that version. */
-static int check_images(const struct prj_plan *plan, struct mu_error *err)
-{
-    for (size_t i = 0; i < plan->apps.count; i++) {
-        const struct prj_app_step *s = &plan->apps.v[i];
-        if (s->verb != PRJ_VERB_RESTORE || s->before == NULL || s->pins_of_ms != 0) {
-            continue;
-        }
-        const char *id = plug_image_id_of(s->after), *now = plug_image_id_of(s->before);
-        if (id != NULL && now != NULL && strcmp(id, now) != 0 &&
-            plug_same_text(s->after->image, s->before->image)) {
-            return mu_fail(
-                err, MU_E_CONFLICT,
-                "%.60s cannot get its earlier image back, because that version "
-                "is too old. Give the tag to the image %.19s, and apply the "
-                "files of that release.",
-                s->after->id, id);
-        }
-    }
-    return 0;
-}
-
 static bool runs_on_volume(const struct mu_app *app, const struct plug_borrow *b)
 {
     return app != NULL && app->instances > 0 && !app->holds_only &&
@@ -679,7 +656,6 @@ int prj_plan_rollback(const struct prj *p,
                                          "go further back, name an earlier release.",
                                          target));
     }
-    rc = rc != 0 ? rc : check_images(plan, err);
     if (rc == 0 && (order->allowed & PLUG_GUARD_SHARED_DATA) == 0) {
         rc = check_handovers(plan, err);
     }

@@ -527,25 +527,35 @@ static void assert_earlier_image(struct world *w, const char *id)
     }
 }
 
-static void only_a_return_to_an_image_id_ignores_the_tag(void **state)
+static void only_a_rollback_to_an_image_id_ignores_the_tag(void **state)
 {
     static const struct {
-        const char *id, *earlier;
-    } rows[] = {{B, ""}, {A, A}, {C, ""}, {B, B}};
+        const char *id;
+        bool is_rollback;
+    } rows[] = {{B, false}, {A, false}, {B, false}, {A, true}, {B, false}};
     struct world w;
     (void)state;
     open_with(&w, loaded_version(STOPS_FIRST, A));
+    int64_t first_ms = view_app(&w, "/a").version_ms;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        const char *earlier = rows[i].is_rollback ? rows[i].id : "";
         size_t prepares = w.prepares;
-        deploy(&w, loaded_version(STOPS_FIRST, rows[i].id));
-        assert_earlier_image(&w, rows[i].earlier);
+        struct mu_app *a = loaded_version(STOPS_FIRST, rows[i].id);
+        a->restores_ms = rows[i].is_rollback ? first_ms : 0;
+        deploy(&w, a);
+        assert_earlier_image(&w, earlier);
         /* The host looks for the image before an instance stops. */
-        assert_int_equal(w.prepares > prepares, rows[i].earlier[0] != '\0');
+        assert_int_equal(w.prepares > prepares, rows[i].is_rollback);
+        /* These versions push out all others. */
+        for (size_t k = 0; rows[i].is_rollback && k < 60; k++) {
+            a = loaded_version(STOPS_FIRST, rows[i].id);
+            a->instances = k % 2 == 0 ? 1 : 2;
+            deploy(&w, a);
+        }
         world_crash(&w);
         world_advance(&w, 30000);
-        fail_one(&w, "i:1");
-        world_advance(&w, 30000);
-        assert_earlier_image(&w, rows[i].earlier);
+        restart(&w);
+        assert_earlier_image(&w, earlier);
     }
     world_close(&w);
 }
@@ -564,7 +574,7 @@ int main(void)
         cmocka_unit_test(the_copy_of_a_forgotten_version_keeps_its_digest),
         cmocka_unit_test(a_compose_service_changes_its_image_only_on_request),
         cmocka_unit_test(a_restart_keeps_the_image_on_request),
-        cmocka_unit_test(only_a_return_to_an_image_id_ignores_the_tag),
+        cmocka_unit_test(only_a_rollback_to_an_image_id_ignores_the_tag),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),

@@ -307,6 +307,7 @@ struct scheduler_version_note {
     struct mu_uuid made_by; /* its deployment */
     bool is_undo;           /* that deployment has undone another one */
     bool owes_jobs;         /* see releases/before.h */
+    bool has_earlier_image; /* see apps/digests.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
     char *author;                              /* owned; NULL: not known */
     struct scheduler_evidence evidence;

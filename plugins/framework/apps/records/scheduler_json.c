@@ -640,6 +640,7 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     }
     mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
     mu_jw_opt_true(w, "undo", rec->note.is_undo);
+    mu_jw_opt_true(w, "earlier_image", rec->note.has_earlier_image);
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
     mu_jw_opt_uint(w, "standing", rec->note.marks.standing);
     mu_jw_opt_true(w, "used_data", rec->note.marks.has_used_data);
@@ -673,6 +674,7 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->before = result_decode(r, o, "before_result");
     MU_JR_ID(r, o, "made_by", &out->made_by);
     out->is_undo = mu_jr_bool(r, o, "undo");
+    out->has_earlier_image = mu_jr_bool(r, o, "earlier_image");
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
     out->marks.standing = (uint32_t)mu_jr_uint(r, o, "standing", UINT32_MAX);
     out->marks.has_used_data = mu_jr_bool(r, o, "used_data");

@@ -57,27 +57,44 @@ const struct mu_app *digests_last_good(const struct sched_app *a)
     return NULL;
 }
 
-const struct mu_app *digests_earlier_version(const struct sched_app *a,
-                                             const struct mu_app *def)
+static bool has_earlier_image(const struct sched_app *a, const struct mu_app *def)
 {
-    const char *id = plug_image_id_of(def);
-    bool has_moved = false;
-    for (size_t i = id != NULL ? a->versions.count : 0; i-- > 0;) {
-        const struct mu_app *v = a->versions.v[i];
-        const char *own = plug_image_id_of(v);
-        bool is_same = texts_equal(own, id) && texts_equal(v->image, def->image);
-        if (is_same && has_moved) {
-            return v;
+    for (size_t i = a->releases.count; i-- > 0;) {
+        if (a->releases.v[i].version_ms == def->version_ms) {
+            return a->releases.v[i].has_earlier_image;
         }
-        /* A removed service keeps its image's name, and loses its labels. */
-        has_moved |= !is_same && (own != NULL || !texts_equal(v->image, def->image));
     }
-    return NULL;
+    return false;
+}
+
+bool digests_gets_earlier_image(const struct sched_app *a,
+                                const struct mu_app *next,
+                                enum digests_origin origin)
+{
+    const char *id = plug_image_id_of(next);
+    if (id == NULL) {
+        return false;
+    }
+    const struct mu_app *now = a != NULL ? a->def : NULL;
+    if (now == NULL || !texts_equal(plug_image_id_of(now), id) ||
+        !texts_equal(now->image, next->image)) {
+        return origin == DIGESTS_ROLLBACK;
+    }
+    return has_earlier_image(a, now) &&
+           (origin != DIGESTS_DEPLOY || app_same_task_by_tag(now, next));
 }
 
 const char *digests_earlier_id(const struct sched_app *a, const struct mu_app *def)
 {
-    return digests_earlier_version(a, def) != NULL ? plug_image_id_of(def) : NULL;
+    const char *id = plug_image_id_of(def);
+    if (id == NULL) {
+        return NULL;
+    }
+    /* An old instance may restart during the release of a rebuilt image. */
+    const char *newest = a->def != NULL ? plug_image_id_of(a->def) : NULL;
+    bool is_replaced = newest != NULL && !texts_equal(newest, id) &&
+                       texts_equal(a->def->image, def->image);
+    return is_replaced || has_earlier_image(a, def) ? id : NULL;
 }
 
 static bool has_same_images(const struct mu_app *a, const struct mu_app *b)

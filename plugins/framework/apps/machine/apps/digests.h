@@ -21,11 +21,17 @@ void digests_choose(const struct scheduler *s,
 void digests_renew(const struct scheduler *s, struct mu_app *app);
 /* The newest version that has not failed and is not pending. NULL: there is none. */
 const struct mu_app *digests_last_good(const struct sched_app *a);
-/* `def` is a version of the app, or its next one. Return the last version before another
- * image if it has the same image ID as `def` (containers/images/ids.h), or else NULL. The
- * tag has moved since that version. */
-const struct mu_app *digests_earlier_version(const struct sched_app *a,
-                                             const struct mu_app *def);
+
+/* ---- images without a digest (containers/images/ids.h) ---- */
+
+/* A deploy comes from the user's files, and its client has looked at the tag. */
+enum digests_origin { DIGESTS_EDIT, DIGESTS_DEPLOY, DIGESTS_ROLLBACK };
+/* Must the app's next version run the image of its ID, because the tag has moved on? That
+ * begins with a rollback to another ID, and ends with the next deploy that replaces the
+ * tasks. The version's record stores the result. `a` may be NULL. */
+bool digests_gets_earlier_image(const struct sched_app *a,
+                                const struct mu_app *next,
+                                enum digests_origin origin);
 /* The value of PLUG_LABEL_EARLIER_IMAGE for the tasks of `def`, or NULL. */
 const char *digests_earlier_id(const struct sched_app *a, const struct mu_app *def);
 

@@ -29,6 +29,7 @@ void releases_note(struct sched_app *a,
     own->stopped = note->stopped;
     own->made_by = note->made_by;
     own->is_undo = note->is_undo;
+    own->has_earlier_image = note->has_earlier_image;
     own->owes_jobs = note->owes_jobs;
     own->evidence = note->evidence;
     /* The version may have got a mark while the registry was storing this note. */

@@ -21,6 +21,7 @@ struct release {
     uint32_t left;    /* enum mu_release, from the record of the next version */
     struct mu_uuid made_by;
     bool is_undo;
+    bool has_earlier_image;                    /* see digests.h */
     bool owes_jobs;                            /* see releases/before.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
     char *author;                              /* owned; NULL: not known */

@@ -41,6 +41,7 @@ void proposal_free(struct proposal *p)
         queued_command_free(p->command);
     }
     deployment_free(p->deployment);
+    mu_map_release(&p->restoring);
     mu_map_release(&p->given);
     mu_map_release(&p->enforce_lists);
     mu_map_release(&p->new_roles);

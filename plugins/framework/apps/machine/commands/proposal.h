@@ -68,6 +68,7 @@ struct proposal {
     bool changes_tree;             /* the command may change apps or groups */
     struct deployment *deployment; /* the new one, with its changes; NULL: none */
     struct mu_map given;           /* the ids of apps that have a change; no values */
+    struct mu_map restoring; /* the ids of apps that the command gives `restores_ms` */
     /* The groups that the command names for enforceRole: id -> one of the two lists. */
     struct mu_map enforce_lists;
     struct mu_map new_roles; /* the roles that the framework lacks so far; no values */

@@ -352,6 +352,9 @@ static int put_app(struct scheduler *s,
     digests_choose(s, given, app);
     plug_old_passwords_keep(old, app);
     app->image_choice = MU_IMAGE_KEEP;
+    if (app->restores_ms != 0) {
+        mu_map_put(&p->restoring, given->id, p);
+    }
     app->restores_ms = 0;
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);

@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/digests.h"
 #include "machine/apps/releases.h"
 #include "machine/apps/workers.h"
 #include "machine/deployments/deployments.h"
@@ -69,6 +70,7 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
     note->stopped = a->releases.v[index].stopped;
     note->made_by = a->releases.v[index].made_by;
     note->is_undo = a->releases.v[index].is_undo;
+    note->has_earlier_image = a->releases.v[index].has_earlier_image;
     note->owes_jobs = a->releases.v[index].owes_jobs;
     note->author = mu_xstrdup(a->releases.v[index].author);
     note->evidence = a->releases.v[index].evidence;
@@ -179,6 +181,16 @@ static uint32_t note_survivors(struct proposal *p, const struct sched_app *a)
     return count;
 }
 
+static enum digests_origin origin_of(const struct proposal *p, const char *id)
+{
+    const struct queued_command *c = p->command;
+    if (c->type == MU_CMD_DEPLOYMENT_STOP || c->is_rollback ||
+        mu_map_get(&p->restoring, id) != NULL) {
+        return DIGESTS_ROLLBACK;
+    }
+    return mu_map_get(&c->declared, id) != NULL ? DIGESTS_DEPLOY : DIGESTS_EDIT;
+}
+
 static void note_change(struct proposal *p,
                         const struct sched_app *a,
                         const struct scheduler_change *c)
@@ -201,6 +213,7 @@ static void note_change(struct proposal *p,
     note->made_by = p->deployment->id;
     note->is_undo = p->command->type == MU_CMD_DEPLOYMENT_STOP;
     note->owes_jobs = c->owes_jobs;
+    note->has_earlier_image = digests_gets_earlier_image(a, to, origin_of(p, to->id));
 }
 
 /* The apps of a cancelled deployment that get no new version. */
