@@ -321,6 +321,7 @@ int fake_list_agents(
         const struct mu_resources *total = &w->agents[i].total;
         cb(cb_arg, &(struct mu_agent_row){.id = w->agents[i].id.s,
                                           .hostname = w->agents[i].host,
+                                          .version = w->agents[i].is_old ? "0.6.0" : NULL,
                                           .connected = w->agents[i].is_up,
                                           .deactivated = w->agents[i].is_drained,
                                           .reregistered_ms = w->agents[i].has_returned,

@@ -560,6 +560,27 @@ static void only_a_rollback_to_an_image_id_ignores_the_tag(void **state)
     world_close(&w);
 }
 
+static void a_rollback_to_an_image_id_waits_until_all_agents_know_it(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, loaded_version(ROLLING, A));
+    int64_t first_ms = view_app(&w, "/a").version_ms;
+    w.agents[0].is_old = true;
+    w.cfg.query_master = fake_list_agents;
+    w.cfg.explain_arg = &w;
+    world_crash(&w);
+    world_advance(&w, 30000);
+    deploy(&w, loaded_version(ROLLING, B));
+    struct mu_app *a = loaded_version(ROLLING, A);
+    a->restores_ms = first_ms;
+    uint64_t c = world_put_forced(&w, a);
+    world_run(&w);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_INVALID);
+    deploy(&w, loaded_version(ROLLING, A));
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -575,6 +596,7 @@ int main(void)
         cmocka_unit_test(a_compose_service_changes_its_image_only_on_request),
         cmocka_unit_test(a_restart_keeps_the_image_on_request),
         cmocka_unit_test(only_a_rollback_to_an_image_id_ignores_the_tag),
+        cmocka_unit_test(a_rollback_to_an_image_id_waits_until_all_agents_know_it),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),

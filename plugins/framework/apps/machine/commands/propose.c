@@ -487,6 +487,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     rc = rc == 0 ? borrow_check_changes(s, p, o) : rc;
     rc = rc == 0 ? group_limits_check_quotas(s, p, o) : rc;
     rc = rc == 0 ? guards_check(s, p, o) : rc;
+    rc = rc == 0 ? version_notes_check(s, p, o) : rc;
     if (rc != 0) {
         o->status = rc;
         return;

@@ -20,5 +20,10 @@ MU_NODISCARD int version_check(const struct scheduler *s,
                                const char *feature,
                                const char *path,
                                struct outcome *o);
+/* The same for a feature that the agents must know too. */
+MU_NODISCARD int version_check_hosts(const struct scheduler *s,
+                                     const char *since,
+                                     const char *feature,
+                                     struct outcome *o);
 
 #endif

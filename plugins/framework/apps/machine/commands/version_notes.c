@@ -8,6 +8,7 @@
 #include "machine/apps/digests.h"
 #include "machine/apps/releases.h"
 #include "machine/apps/workers.h"
+#include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
@@ -189,6 +190,25 @@ static enum digests_origin origin_of(const struct proposal *p, const char *id)
         return DIGESTS_ROLLBACK;
     }
     return mu_map_get(&c->declared, id) != NULL ? DIGESTS_DEPLOY : DIGESTS_EDIT;
+}
+
+int version_notes_check(const struct scheduler *s,
+                        const struct proposal *p,
+                        struct outcome *o)
+{
+    /* An automatic rollback passes, because it also restores other apps and settings. */
+    const struct deployment *d = p->deployment;
+    for (size_t i = 0; i < d->change_count && !p->command->is_automatic; i++) {
+        const struct mu_app *to = d->changes[i].to;
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        if (to != NULL && origin_of(p, to->id) == DIGESTS_ROLLBACK &&
+            digests_gets_earlier_image(a, to, DIGESTS_ROLLBACK) &&
+            !digests_gets_earlier_image(a, to, DIGESTS_EDIT)) {
+            return version_check_hosts(s, "0.7.0", "rollbacks of images without a digest",
+                                       o);
+        }
+    }
+    return 0;
 }
 
 static void note_change(struct proposal *p,

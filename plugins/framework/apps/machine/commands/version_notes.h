@@ -22,6 +22,10 @@ void version_notes_before_gaps(struct proposal *p,
                                const struct sched_app *a,
                                size_t first);
 
+/* Refuse a rollback to an earlier image that a host would ignore. */
+MU_NODISCARD int version_notes_check(const struct scheduler *s,
+                                     const struct proposal *p,
+                                     struct outcome *o);
 /* Fill p->noted. This is the last step of a proposal. */
 void version_notes_propose(const struct scheduler *s, struct proposal *p);
 void version_notes_record(const struct proposal *p, struct record_list *out);
