@@ -671,14 +671,12 @@ static int check_deployment(struct cli_session *s, const char *id, bool *out_for
     return status;
 }
 
-static int await_rolled_back(struct cli_session *s, const char *id)
+static int
+await_rolled_back(struct cli_session *s, const char *id, const char *deployment)
 {
     json_auto_t *ids = json_pack("{s:b}", id, true);
-    struct mu_strings unready = {0};
-    int status = cli_await_readiness(s, (struct cli_readiness){.group = "/", .ids = ids},
-                                     &unready);
-    mu_strings_release(&unready);
-    return status;
+    const struct cli_readiness wish = {.group = "/", .ids = ids};
+    return cli_await_release_readiness(s, wish, deployment);
 }
 
 /* Keep the present number of instances, so that a rollback does not scale down an app

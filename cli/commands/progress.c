@@ -458,7 +458,7 @@ static int report_end(struct follow *f, const json_t *app)
 static int end_rollback(struct follow *f, const json_t *app)
 {
     int status = cli_snapshots_have_followed(f->s, f->before, f->after)
-                     ? f->await_app(f->s, f->app)
+                     ? f->await_app(f->s, f->app, f->deployment)
                      : CLI_FAILED;
     if (status == CLI_DONE) {
         return report_end(f, app);

@@ -31,7 +31,9 @@ int cli_follow_apps(struct cli_session *s,
                     struct cli_reply *reply,
                     const struct mu_strings *apps);
 /* Returns the exit status. */
-typedef int (*cli_await_app_cb)(struct cli_session *s, const char *app);
+typedef int (*cli_await_app_cb)(struct cli_session *s,
+                                const char *app,
+                                const char *deployment);
 /* Like cli_follow_change(), for an app that goes from the definition `before` back to
  * `after`. It fails if the files of a mounted folder have not gone back, or if
  * `await_app` fails after the deployment. */

@@ -25,7 +25,8 @@ struct cli_readiness {
 int cli_await_readiness(struct cli_session *s,
                         struct cli_readiness wish,
                         struct mu_strings *out_unready);
-/* The same, and the failure is recorded in `release`. */
+/* The same, and the failure is recorded in `release`. A release without a record has
+ * the id of its deployment. */
 int cli_await_release_readiness(struct cli_session *s,
                                 struct cli_readiness wish,
                                 const char *release);

@@ -113,12 +113,15 @@ def a_rollback_fails_while_its_app_is_unhealthy(c, user):
     sick = c.dir / "sick"
     checks = {"healthChecks": [{"protocol": "COMMAND", "command": {"value": f"test ! -e {sick}"}, "intervalSeconds": 1, "delaySeconds": 0, "maxConsecutiveFailures": 0}]}
     for seconds in 1, 2:
-        c.accepted("PUT", "/v2/apps/web", {**SMALL, **checks, "backoffSeconds": seconds})
+        c.accepted("PUT", "/v2/apps/shop/web", {**SMALL, **checks, "backoffSeconds": seconds})
         c.wait_quiet()
-    user.run("app", "rollback", "web", "1")
+    user.run("app", "rollback", "shop/web", "1")
     sick.touch()
-    wait(lambda: c.app("web")["tasksUnhealthy"] == 1, "the app is unhealthy")
-    check("is unhealthy" in user.error("app", "rollback", "web", "1", code=1), "a rollback that restarts nothing looks at the app")
+    wait(lambda: c.app("shop/web")["tasksUnhealthy"] == 1, "the app is unhealthy")
+    check("is unhealthy" in user.error("app", "rollback", "shop/web", "1", code=1), "a rollback that restarts nothing looks at the app")
+    user.error("app", "rollback", "shop/web", "2", code=1)
+    releases = c.get("/muster/projects/shop?releases=true")["releases"]
+    check(max(releases, key=lambda one: one["number"])["outcome"] == "failed", "its release has the same result", releases)
 
 
 def an_undone_release_says_what_went_back(c, user):

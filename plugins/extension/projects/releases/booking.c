@@ -213,6 +213,31 @@ void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, voi
     }
 }
 
+bool rel_booking_each_of_deployment(struct prj *p,
+                                    const char *deployment,
+                                    const char *author,
+                                    rel_release_cb cb,
+                                    void *arg)
+{
+    bool has_any = false;
+    mu_omap_foreach (e, &p->projects) {
+        struct prj_project *j = e->value;
+        if (prj_records_read(p, j) < 0 || prj_catch_up(p, j) < 0) {
+            continue;
+        }
+        for (size_t i = 0; i < j->book.releases.count; i++) {
+            struct prj_release *release = &j->book.releases.v[i];
+            if (plug_same_text(release->deployment, deployment) &&
+                plug_same_text(release->author, author)) {
+                cb(arg, &j->book, release);
+                prj_records_write(p, j, NULL);
+                has_any = true;
+            }
+        }
+    }
+    return has_any;
+}
+
 bool rel_booking_is_outdated(const struct rel_record *r)
 {
     /* A group around the project also sees the deploys of its neighbours. */

@@ -20,6 +20,13 @@ typedef void (*rel_release_cb)(void *arg,
                                const struct prj_book *b,
                                struct prj_release *release);
 void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, void *arg);
+/* The same for a release that has no record, such as the rollback of one app. Returns
+ * false if `author` has made no release with that deployment. */
+bool rel_booking_each_of_deployment(struct prj *p,
+                                    const char *deployment,
+                                    const char *author,
+                                    rel_release_cb cb,
+                                    void *arg);
 /* Has a deploy without a record changed the project since this one was made? */
 bool rel_booking_is_outdated(const struct rel_record *r);
 /* Lend the recorded origin of an app or job. NULL: there is none. */

@@ -131,19 +131,24 @@ static void on_report_failure(void *arg,
     struct failure_report f = {0};
     json_auto_t *body = json_loadb(req->body, req->body_len, 0, NULL);
     const struct rel_record *r = rel_record_get(p, req->params[0]);
-    if (r == NULL || !plug_same_text(r->label.author, req->principal)) {
-        plug_refuse(p->host, x, 404, "There is no record of a release '%.40s' of yours.",
-                    req->params[0]);
-    } else if (json_unpack(body, "{s?s !}", "unready", &f.unready) < 0) {
+    if (json_unpack(body, "{s?s !}", "unready", &f.unready) < 0) {
         plug_refuse(p->host, x, 400,
                     "The body must be an object. It may have the ID of a service or job "
                     "as 'unready'.");
-    } else {
-        plug_viewer_init(&f.viewer, p->host, p->from.core, req);
-        rel_booking_each_release(r, book_failure, &f);
-        prj_look_within(p, NULL, 0);
-        plug_records_answer(&p->records, x, p->version, record_answer(r, req));
+        return;
     }
+    plug_viewer_init(&f.viewer, p->host, p->from.core, req);
+    if (r != NULL && plug_same_text(r->label.author, req->principal)) {
+        rel_booking_each_release(r, book_failure, &f);
+    } else if (r != NULL || !rel_booking_each_of_deployment(
+                                p, req->params[0], req->principal, book_failure, &f)) {
+        plug_refuse(p->host, x, 404, "There is no record of a release '%.40s' of yours.",
+                    req->params[0]);
+        return;
+    }
+    prj_look_within(p, NULL, 0);
+    plug_records_answer(&p->records, x, p->version,
+                        r != NULL ? record_answer(r, req) : json_object());
 }
 
 int rel_routes_add(struct prj *p, struct mu_error *err)
