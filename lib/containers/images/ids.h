@@ -10,6 +10,10 @@
  * returned to an earlier ID, or that a later image has replaced. The value is that ID.
  * Such a task runs the image of that time or fails, wherever the tag points. */
 #define PLUG_LABEL_EARLIER_IMAGE "MUSTER_COMPOSE_EARLIER_IMAGE"
+/* The other tasks with an ID get this label: the time of the app's last change or
+ * restart, in milliseconds. It tells a replacement that a user has asked for from one
+ * after a crash. */
+#define PLUG_LABEL_IMAGE_SINCE "MUSTER_COMPOSE_IMAGE_SINCE"
 
 static inline bool plug_image_is_by_tag(const struct plug_image *image)
 {

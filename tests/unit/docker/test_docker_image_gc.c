@@ -355,12 +355,16 @@ static void an_app_returns_only_to_an_image_that_it_has_run(void **state)
     };
     struct fixture *x = *state;
     begin(x, always_short);
-    /* The second container has started after a rebuild. */
-    for (int i = 0; i < 2; i++) {
+    /* The user builds and restarts the app, builds again, and then it crashes. */
+    static const char *const starts[][2] = {{"9", "{\"Image\":\"sha256:stale\"}"},
+                                            {"10", "{\"Image\":\"sha256:own\"}"},
+                                            {"10", "{\"Image\":\"sha256:two\"}"}};
+    for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
         struct mu_task_info *task = labelled_task("shop_web", "web", "sha256:one");
+        mu_pairs_add(&task->labels, PLUG_LABEL_IMAGE_SINCE, starts[i][0]);
         dkr_earlier_note(&x->in, task, "c");
         fake_answer(fake_take(&x->host, "GET " V "/containers/c/json"), 200,
-                    i == 0 ? "{\"Image\":\"sha256:own\"}" : "{\"Image\":\"sha256:two\"}");
+                    starts[i][1]);
         fake_turn(&x->host);
         mu_task_info_unref(task);
     }

@@ -45,6 +45,7 @@ static struct dkr_call *inspect_object(struct dkr_instance *in,
 struct run_note {
     struct dkr_instance *in;
     char *key, *label;
+    char *since; /* NULL: the task has no such label */
 };
 
 static void on_run_inspected(void *arg, const struct dkr_reply *reply)
@@ -53,12 +54,25 @@ static void on_run_inspected(void *arg, const struct dkr_reply *reply)
     mu_auto_free char *id = reply->outcome == DKR_OK
                                 ? dkr_decode_image_of_container(reply->body, reply->len)
                                 : NULL;
-    /* Each host may have its own build, so the ID may differ from the label. But a
-     * container that starts after a rebuild must not replace the record. */
-    if (id != NULL && (dkr_equal(id, n->label) ||
-                       dkr_image_gc_get_run(n->in->image_gc, n->key) == NULL)) {
-        dkr_image_gc_set_run(n->in->image_gc, n->key, id);
+    struct dkr_image_gc *gc = n->in->image_gc;
+    mu_auto_free char *since_key = plug_format("%s since", n->key);
+    if (id != NULL) {
+        const char *recorded = dkr_image_gc_get_run(gc, n->key);
+        const char *since = dkr_image_gc_get_run(gc, since_key);
+        bool is_first =
+            n->since != NULL && (since == NULL || strverscmp(n->since, since) > 0);
+        /* Each host may have its own build, so the ID may differ from the label. Then the
+         * first container after a deploy or a restart decides. A container that replaces
+         * a crashed one may have a build that nobody has deployed yet. */
+        if (recorded == NULL || dkr_equal(id, n->label) ||
+            (is_first && !dkr_equal(recorded, n->label))) {
+            dkr_image_gc_set_run(gc, n->key, id);
+        }
+        if (is_first && !dkr_equal(id, n->label)) {
+            dkr_image_gc_set_run(gc, since_key, n->since);
+        }
     }
+    free(n->since);
     free(n->key);
     free(n->label);
 }
@@ -75,7 +89,9 @@ void dkr_earlier_note(struct dkr_instance *in,
     const char *recorded = dkr_image_gc_get_run(in->image_gc, key);
     if (recorded == NULL || !dkr_equal(recorded, label)) {
         struct run_note *n = PLUG_NEW(struct run_note);
-        *n = (struct run_note){in, mu_steal(&key), plug_strdup(label)};
+        const char *since = mu_pairs_get(&task->labels, PLUG_LABEL_IMAGE_SINCE);
+        *n = (struct run_note){in, mu_steal(&key), plug_strdup(label),
+                               since != NULL ? plug_format("%.20s", since) : NULL};
         (void)inspect_object(in, "containers", container, on_run_inspected, n);
     }
 }

@@ -285,6 +285,10 @@ static const struct mu_task_info *describe_task(const struct scheduler *s,
     const char *earlier = digests_earlier_id(app_get(s, place->app->id), place->app);
     if (earlier != NULL) {
         mu_pairs_set(&built->labels, PLUG_LABEL_EARLIER_IMAGE, earlier);
+    } else if (plug_image_id_of(place->app) != NULL) {
+        mu_auto_free char *since =
+            mu_xasprintf("%lld", (long long)place->app->last_config_ms);
+        mu_pairs_set(&built->labels, PLUG_LABEL_IMAGE_SINCE, since);
     }
     info = built;
     MU_AUTO_BUF(patch, TASK_PATCH_MAX);

@@ -352,10 +352,13 @@ static bool same_labels(const struct mu_pairs *runs, const struct mu_pairs *want
             mu_pairs_add(&rest, wanted->v[i].key, wanted->v[i].value);
         }
     }
-    /* This label follows from versions that the scheduler has lost. */
-    const char *earlier = mu_pairs_get(runs, PLUG_LABEL_EARLIER_IMAGE);
-    if (earlier != NULL) {
-        mu_pairs_set(&rest, PLUG_LABEL_EARLIER_IMAGE, earlier);
+    /* These labels follow from versions that the scheduler has lost. */
+    static const char *const keys[] = {PLUG_LABEL_EARLIER_IMAGE, PLUG_LABEL_IMAGE_SINCE};
+    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
+        const char *value = mu_pairs_get(runs, keys[i]);
+        if (value != NULL) {
+            mu_pairs_set(&rest, keys[i], value);
+        }
     }
     bool same = mu_pairs_equal(runs, &rest);
     mu_pairs_release(&rest);
