@@ -291,8 +291,9 @@ def up_deploys_an_image_that_was_rebuilt_on_the_host():
         deploy("second")
         build("first")  # from the cache, so the image is older than the containers
         deploy("first")
+        subprocess.run(["docker", "rmi", "--force", "rebuilt"], capture_output=True, check=True)  # removes only the tag
         p("rollback")
-        check(p("exec", "web", "cat", "/version", who="operator").stdout.split() == ["second"], "a deployer's rollback restores the image")
+        check(p("exec", "web", "cat", "/version", who="operator").stdout.split() == ["second"], "a deployer's rollback restores the image, also without the tag")
         build("third")
         deploy("third")
         before = p.ids("web")
