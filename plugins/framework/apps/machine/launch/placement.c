@@ -97,7 +97,9 @@ enum attempt { ATTEMPT_PLACED, ATTEMPT_REFUSED, ATTEMPT_PASSED_OVER };
 
 static struct launch_entry *next_in_line(const struct need *n)
 {
-    return mu_list_entry(mu_list_first(&n->apps), struct launch_entry, in_need);
+    struct mu_list *first = mu_list_first(&n->apps);
+    MU_ASSERT(first != NULL);
+    return mu_list_entry(first, struct launch_entry, in_need);
 }
 
 static void move_to_end(struct need *n, struct launch_entry *e)
