@@ -19,7 +19,7 @@ enum {
 };
 
 /* With less left, writes fail, so the disk explains the other problems of its host. */
-enum { FULL_MB = 64, FULL_FILES = 100 };
+enum { FULL_MB = 64, FULL_PERCENT = 98, FULL_FILES = 100 };
 
 static void tell_once(struct sup_verdict *v, const struct mu_finding *f)
 {
@@ -91,6 +91,16 @@ put_disk_users(const struct sup_verdict *v, const struct sup_disk *d, struct mu_
     }
 }
 
+static const char *advise_on_disk(const struct sup_disk *d)
+{
+    if (d->logs[0].bytes > d->volumes[0].bytes) {
+        return ". The logging option 'max-size' limits a service's logs";
+    }
+    return d->volumes[0].bytes > 0
+               ? ". 'muster volume move' takes a volume to another host"
+               : "";
+}
+
 static void
 judge_disk(struct sup_verdict *v, const struct sup_subject *s, const struct sup_disk *d)
 {
@@ -103,9 +113,9 @@ judge_disk(struct sup_verdict *v, const struct sup_subject *s, const struct sup_
             "the disk %s of %s is %u%% full, with %" PRIu64
             " %s left for %s%s. Free some space, or enlarge the disk%s",
             d->mount, s->host, percent_of(d->bytes), is_much ? free_mb >> 10 : free_mb,
-            is_much ? "GB" : "MB", d->purpose, mu_buf_str(&users),
-            s->is_agent ? ". 'muster volume move' takes a volume to another host" : "");
-        tell_of_disk(v, s, "disk", d->mount, text, free_mb < FULL_MB);
+            is_much ? "GB" : "MB", d->purpose, mu_buf_str(&users), advise_on_disk(d));
+        tell_of_disk(v, s, "disk", d->mount, text,
+                     free_mb < FULL_MB && percent_of(d->bytes) >= FULL_PERCENT);
     }
     if (percent_of(d->inodes) > v->rules.disk_percent) {
         char *text =

@@ -27,7 +27,8 @@ static void on_problem(void *arg, const struct mu_finding *f, const char *quote)
     struct heard *h = arg;
     (void)quote;
     h->count++;
-    snprintf(h->last, sizeof(h->last), "%s", f->text);
+    snprintf(h->last, sizeof(h->last), "%s (cause: %s)", f->text,
+             f->cause != NULL ? "yes" : "no");
 }
 
 /* Each host has a master and an agent with this report. ' stands for ". */
@@ -70,7 +71,11 @@ static void each_amount_has_its_threshold(void **state)
         {"'disks':[{'bytes':{'used':95,'all':100},'volumes':[{'id':'/"
          "db','bytes':3145728}],"
          "'logs':[{'id':'/a','bytes':5242880},{'id':'/b','bytes':9}]}]",
-         1, "Largest users: logs of /a 5 MB, volumes of /db 3 MB. Free"},
+         1,
+         "Largest users: logs of /a 5 MB, volumes of /db 3 MB. Free some space, or "
+         "enlarge the disk. The logging option 'max-size'"},
+        {"'disks':[{'bytes':{'used':92,'all':100}}]", 1, "enlarge the disk (cause: no)"},
+        {"'disks':[{'bytes':{'used':98,'all':100}}]", 1, "(cause: yes)"},
         {"'disks':[{'bytes':{'used':2000,'all':1000}}]", 1, "100% full, with 0 MB"},
         {"'disks':[{'bytes':{'used':-1,'all':1000}},7]", 0, ""},
         {"'disks':[{'inodes':{'used':95,'all':100}}]", 1, "5 files left"},
