@@ -829,6 +829,13 @@ static int upload(struct step *s)
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
         rc = rc < 0 ? rc : back_up_or_free(s, "volumes", parts, options);
     }
+    if (rc == -EDQUOT) {
+        const struct mu_error full = *s->err;
+        return mu_fail(
+            s->err, rc,
+            "%.170s. Lower 'keep', or delete a backup with 'muster volume forget'",
+            full.text);
+    }
     rc = rc < 0 ? rc : list_after_upload(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
         if (has_id(json_array_get(s->snapshots, i),
