@@ -210,6 +210,20 @@ static void without_the_leader_a_build_stays_and_a_pulled_image_goes(void **stat
     end(x);
 }
 
+static void a_build_without_a_mark_stays_if_an_app_has_run_it_by_its_tag(void **state)
+{
+    struct fixture *x = *state;
+    begin(x, always_short);
+    pull(x, "old");
+    pull(x, "new");
+    dkr_image_gc_set_run(x->in.image_gc, "/blog/web shop-web sha256:old", "sha256:old");
+    two_looks(x);
+    fake_answer(fake_take(&x->host, CONTAINERS), 200, "[]");
+    fake_answer(fake_take(&x->host, IMAGES), 200, both);
+    fake_fail(fake_take(&x->host, "DELETE " V "/images/sha256:new"), -ECONNRESET);
+    end(x);
+}
+
 static void an_image_that_was_pulled_before_a_restart_is_still_removed(void **state)
 {
     struct fixture *x = *state;
@@ -400,6 +414,7 @@ int main(void)
         TEST(the_removal_of_images_stops_when_the_disk_has_enough_free_space),
         TEST(a_refused_removal_does_not_block_the_removal_of_other_images),
         TEST(without_the_leader_a_build_stays_and_a_pulled_image_goes),
+        TEST(a_build_without_a_mark_stays_if_an_app_has_run_it_by_its_tag),
         TEST(an_app_returns_only_to_an_image_that_it_has_run),
         TEST(an_image_that_was_pulled_before_a_restart_is_still_removed),
         TEST(no_image_is_removed_while_the_disk_has_enough_free_space),

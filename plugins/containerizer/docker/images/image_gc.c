@@ -304,7 +304,7 @@ static void on_need_known(void *arg, enum plug_need need)
 static bool begin_removal(struct dkr_image_gc *gc)
 {
     struct mu_strings names = {0};
-    if (!dkr_stock_names_of_build(&gc->stock, gc->removing, &names)) {
+    if (!dkr_stock_names_of_build(&gc->file.list, &gc->stock, gc->removing, &names)) {
         remove_chosen(gc);
         return true;
     }

@@ -274,13 +274,25 @@ struct dkr_pulled *dkr_pulled_oldest(const struct dkr_pulled_list *l,
     return oldest;
 }
 
-bool dkr_stock_names_of_build(const struct dkr_stock *s,
+static bool has_run_by_tag(const struct dkr_pulled_list *l, const char *id)
+{
+    for (size_t i = 0; i < l->runs.count; i++) {
+        if (is_same(l->runs.v[i].value, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool dkr_stock_names_of_build(const struct dkr_pulled_list *l,
+                              const struct dkr_stock *s,
                               const char *id,
                               struct mu_strings *out)
 {
     const struct dkr_image_seen *seen = find(s, id);
     assert(seen != NULL);
-    if (!has_mark(seen, "")) {
+    /* A project takes the marks off its old builds, which another project may need. */
+    if (!has_mark(seen, "") && !has_run_by_tag(l, id)) {
         return false;
     }
     mu_strings_add(out, seen->id);

@@ -75,7 +75,8 @@ struct dkr_pulled *dkr_pulled_oldest(const struct dkr_pulled_list *l,
                                      void *arg);
 /* If the image is a build, add its id and the tags that a definition may name, and return
  * true. Any other image of the list can be pulled again. */
-bool dkr_stock_names_of_build(const struct dkr_stock *s,
+bool dkr_stock_names_of_build(const struct dkr_pulled_list *l,
+                              const struct dkr_stock *s,
                               const char *id,
                               struct mu_strings *out);
 /* The engine removes an image by its id only if it has one tag and repository at most.
