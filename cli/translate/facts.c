@@ -282,14 +282,13 @@ static int search_one_image(struct cli_session *s, struct image_search q, json_t
     return status;
 }
 
-/* Returns "" unless the image may come from `docker build` or `docker load`. containerd's
+/* Returns "" unless the image may have been built or loaded on the host. containerd's
  * store gives such an image its ID as a digest. */
 static const char *local_image_id(const struct cmp_app *a, const struct image_search *q)
 {
     const char *id = cli_text(q->facts, "id"), *digest = cmp_digests_find(a, q->facts);
-    bool is_local = strchr(q->image, '@') == NULL &&
-                    (digest == NULL || strcmp(digest, id) == 0) &&
-                    !json_is_true(json_object_get(q->facts, "built"));
+    bool is_local =
+        strchr(q->image, '@') == NULL && (digest == NULL || strcmp(digest, id) == 0);
     return is_local ? id : "";
 }
 

@@ -315,6 +315,19 @@ def the_origin_covers_secrets_jobs_and_plain_apps():
     a("apply -f app.json --force")
 
 
+def a_service_follows_the_build_of_another_project():
+    maker = Checkout("maker", {"compose.yaml": {"services": {"web": idle(build=".")}}, "Dockerfile": "FROM busybox\nCOPY page /\n"})
+    user = Checkout("user", {"compose.yaml": {"services": {"web": service(image="maker-web", pull_policy="never")}}})
+    for page in "spring", "summer":
+        maker.commit({"page": page})
+        maker.deploy()
+        user("compose up --wait")
+        check(user("compose exec -T web cat /page") == page, f"the build of {page} runs")
+    user("compose rollback")
+    check(user("compose exec -T web cat /page") == "spring", "a rollback runs the previous build")
+    user("compose down")
+
+
 def main():
     with HOST:
         wait(lambda: HOST.get("/muster/network")["is_ready"], "the private network is ready")
@@ -323,7 +336,7 @@ def main():
                          a_deploy_from_other_sources_stops, a_base_image_stays_until_somebody_pulls, a_preview_builds_what_others_pull,
                          *[a_push_and_an_archive_give_the_same_image] * bool(sys.argv[1:]),
                          *cluster.if_long(base_images_and_options_decide_too, a_stored_build_without_bases_stops_a_service_with_data, data_keeps_the_base_of_a_sibling_and_outlives_down,
-                                          the_origin_covers_secrets_jobs_and_plain_apps))
+                                          the_origin_covers_secrets_jobs_and_plain_apps, a_service_follows_the_build_of_another_project))
         except SystemExit as end:
             return end.code
 
