@@ -101,12 +101,18 @@ void dkr_earlier_note(struct dkr_instance *in,
 static void refuse_earlier(const struct dkr_earlier_search *s)
 {
     /* The advice comes early, because a status cuts long messages. */
-    mu_auto_free char *text = plug_format(
-        "the release's earlier image %s. Deploy again, or give the tag '%.256s' to the "
-        "image %s there",
-        s->recorded[0] != '\0' ? "is gone from the host"
-                               : "is not known to have run on the host",
-        s->name, s->wanted);
+    mu_auto_free char *text = NULL;
+    if (s->recorded[0] != '\0') {
+        text = plug_format(
+            "the release's earlier image is gone from the host. Build that "
+            "version of '%.256s' again and deploy it, or load the image %s there",
+            s->name, s->recorded);
+    } else {
+        text = plug_format(
+            "the release's earlier image is not known to have run on the "
+            "host. Deploy again, or give the tag '%.256s' to the image %s there",
+            s->name, s->wanted);
+    }
     s->cb(s->arg, DKR_REFUSED, NULL, text);
 }
 
