@@ -622,9 +622,9 @@ int prj_plan_rollback(const struct prj *p,
     const struct prj_release *r = prj_book_numbered(&j->book, target);
     if (target == 0) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "%.60s has no earlier release that ran well and differs in more "
-                       "than a domain's password, which a rollback keeps. See 'muster "
-                       "compose -p %.60s releases'.",
+                       "%.60s has no earlier release that ran well and differs in "
+                       "something that a rollback restores. See 'muster compose -p "
+                       "%.60s releases'.",
                        j->id + 1, j->id + 1);
     }
     if (r == NULL) {
