@@ -254,8 +254,9 @@ struct listed {
 static const char *health_of_task(const json_t *definition, const json_t *task)
 {
     const json_t *healthy = json_object_get(task, "healthy");
-    if (!cli_is(task, "state", "running") ||
-        json_array_size(json_object_get(definition, "healthChecks")) == 0) {
+    /* A closed port also makes a service without a health check unhealthy. */
+    bool has_check = json_array_size(json_object_get(definition, "healthChecks")) > 0;
+    if (!cli_is(task, "state", "running") || (!has_check && !json_is_false(healthy))) {
         return "";
     }
     return healthy == NULL ? "starting" : json_is_true(healthy) ? "healthy" : "unhealthy";

@@ -52,12 +52,13 @@ add_state_and_hosts(struct up_summary *u, const json_t *app, const json_t *chang
 {
     size_t i;
     const json_t *task;
-    int running = 0, healthy = 0, wanted = (int)cli_integer(app, "instances");
+    int running = 0, healthy = 0, sick = 0, wanted = (int)cli_integer(app, "instances");
     json_auto_t *tasks = verb_sorted_tasks(app), *hosts = json_object();
     json_array_foreach (tasks, i, task) {
         if (cli_is(task, "state", "running")) {
             running++;
             healthy += json_is_true(json_object_get(task, "healthy"));
+            sick += json_is_false(json_object_get(task, "healthy"));
             (void)json_object_set_new(hosts, cli_text(task, "host"), json_true());
         }
     }
@@ -66,7 +67,10 @@ add_state_and_hosts(struct up_summary *u, const json_t *app, const json_t *chang
     const char *state =
         json_object_get(app, "status") != NULL ? cli_text(app, "status") : "unknown";
     bool is_well = running > 0 && running >= wanted;
-    if (is_well && json_array_size(checks) == 0) {
+    if (is_well && running - sick < wanted) {
+        is_well = false;
+        state = "unhealthy";
+    } else if (is_well && json_array_size(checks) == 0) {
         state = "running";
     } else if (is_well) {
         is_well = healthy >= wanted;

@@ -4,6 +4,7 @@ import contextlib
 import copy
 import http.client
 import json
+import re
 import threading
 
 import cluster
@@ -121,6 +122,28 @@ def a_first_version_with_a_closed_port_never_succeeds(p):
     check(not p.up(may_fail=True), "a second attempt fails too", p.said)
 
 
+def a_server_that_moves_to_loopback_is_unhealthy_in_all_views(c):
+    script = "httpd -f -p 80 & until test -e /out/_move; do sleep 0.1; done; kill $$!; wait; exec httpd -f -p 127.0.0.1:80"
+    base = {"image": "probe", "stop_grace_period": "0s", "volumes": ["${OUT}:/out:ro"], "command": ["sh", "-c", script], "x-muster": {"release": {"watchSeconds": 0}}}
+    services = {"checked": {**base, "ports": ["8090:80"], "healthcheck": {"test": "true", "interval": "1s"}}, "plain": {**base, "ports": ["8091:80"]}}
+    with Project("moved", c) as p:
+        def said(*words):
+            p.command(p.muster, *words)
+            return p.said
+        p.write("compose.yaml", json.dumps({"services": services}))
+        p.up()
+        wait(lambda: "(healthy)" in said("compose", "ps") and said("service", "list", "moved").count("1/1") == 2, "the services are up")
+        p.say("_move", "now")
+        wait(lambda: " ".join(said("status").split()).count(f"moved is unhealthy: {CLOSED}") == 2, "the status names the port")
+        check(said("compose", "ps").count("(unhealthy)") == 2, "ps agrees", p.said)
+        check(len(re.findall(r"^(checked|plain) +unhealthy ", said("compose", "up", "-d"), re.M)) == 2, "the table of up agrees", p.said)
+        check(said("service", "list", "moved").count("0/1") == 2, "the list of services agrees", p.said)
+        for name in services:
+            app = c.get(f"/muster/apps/moved/{name}")
+            task = c.get(f"/muster/tasks/{app['tasks'][0]['id']}")
+            check((app["healthy"], app["unhealthy"], task.get("healthy")) == (0, 1, False), "the web UI's sources agree", app, task)
+
+
 def instances_wait_for_their_ports():
     with one_host() as c, Project("ready", c) as p:
         if not cluster.IS_SHORT:
@@ -139,6 +162,8 @@ def instances_wait_for_their_ports():
                 start_slowly(c, p, "compose", "restart", "web")
                 start_slowly(c, p, "app", "scale", "ready/web", "2")
         a_listener_on_loopback_fails_the_release(p, "two")
+        if not cluster.IS_SHORT:
+            a_server_that_moves_to_loopback_is_unhealthy_in_all_views(c)
 
 
 if __name__ == "__main__":

@@ -603,6 +603,23 @@ static const char *why_unfit(struct listing *l, const struct svl_task *t)
                            : "It is not running, healthy and ready yet.";
 }
 
+static void on_serving_task(void *arg, const void *data)
+{
+    *(uint16_t *)arg = ((const struct mu_app_task_row *)data)->closed_port;
+}
+
+/* Hosts keep trying an instance whose port has closed, so the table does not show it. */
+static uint16_t find_closed_port(const struct listing *l, const struct svl_task *t)
+{
+    uint16_t port = 0;
+    struct plug_task_key key;
+    if (t->app != NULL && t->app->def != NULL && t->app->def->pod == NULL) {
+        (void)plug_view(&l->r->viewer, MU_Q_APP_TASKS, plug_task_key(t->task_id, &key),
+                        on_serving_task, &port);
+    }
+    return port;
+}
+
 /* Returns NULL if the instance gets traffic. */
 static const char *why_idle(struct listing *l, const struct svl_task *t, size_t endpoints)
 {
@@ -658,8 +675,12 @@ static void write_instance(struct listing *l, const struct svl_task *t)
         state = SVC_UNKNOWN;
         why = "Its agent does not respond. Hosts use the instance while they reach it.";
     }
+    uint16_t closed_port = state == SVC_UP ? find_closed_port(l, t) : 0;
+    mu_auto_free char *refusal =
+        closed_port != 0 ? plug_format("Nothing listens on its port %u.", closed_port)
+                         : NULL;
     /* Each kind has its own limit, so that many good instances hide no bad one. */
-    size_t place = state == SVC_UP ? l->up++ : l->others++;
+    size_t place = state == SVC_UP && refusal == NULL ? l->up++ : l->others++;
     if (l->r->is_brief && place >= BRIEF_INSTANCES) {
         return;
     }
@@ -679,7 +700,7 @@ static void write_instance(struct listing *l, const struct svl_task *t)
     }
     mu_jw_array_end(w);
     mu_jw_kv_string(w, "state", states[state]);
-    plug_kv_optional(w, "why", why);
+    plug_kv_optional(w, "why", refusal != NULL ? refusal : why);
     mu_jw_object_end(w);
 }
 

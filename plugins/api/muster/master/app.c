@@ -85,10 +85,12 @@ static void note_waiting(struct writer *wr, const struct mst_task_view *v)
 
 static void on_task(void *arg, const void *row)
 {
+    struct writer *wr = arg;
     struct mst_task_view v;
     mst_view_app_task(row, &v);
-    write_task(arg, &v);
-    note_waiting(arg, &v);
+    v.port = mst_judge_port(row, wr->survey.cluster.now_ms);
+    write_task(wr, &v);
+    note_waiting(wr, &v);
 }
 
 /* Each container of a pod instance is a task, with its own output and files. */

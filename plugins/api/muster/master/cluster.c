@@ -270,12 +270,14 @@ static void count_closed(struct mst_cluster *c,
                          struct mst_crowd *crowd,
                          const struct mu_app_task_row *t)
 {
-    enum { USUAL_START_MS = 60 * 1000 };
     char text[sizeof(PLUG_CLOSED_PORT_FORMAT "65535")];
     (void)snprintf(text, sizeof(text), PLUG_CLOSED_PORT_FORMAT, t->closed_port);
     exemplify(c, &crowd->closed, t, text);
-    crowd->is_closed_for_long |=
-        !t->awaits_ports || c->now_ms - t->started_ms >= USUAL_START_MS;
+    if (mst_judge_port(t, c->now_ms) == MST_PORT_REFUSING &&
+        (!t->has_healthy || t->healthy)) {
+        crowd->refusing.all++;
+        crowd->refusing.healthy += t->has_healthy;
+    }
 }
 
 static void count_task(struct mst_cluster *c,
@@ -679,12 +681,16 @@ static void take_off(uint32_t *count, uint32_t doubted)
     *count -= doubted < *count ? doubted : *count;
 }
 
-static void leave_out_unknown(struct mu_app_row *row, const struct mst_crowd *crowd)
+static void correct_counts(struct mu_app_row *row, const struct mst_crowd *crowd)
 {
     take_off(&row->staged, crowd->doubted.staged);
     take_off(&row->running, crowd->doubted.running);
     take_off(&row->healthy, crowd->doubted.healthy);
     take_off(&row->unhealthy, crowd->doubted.unhealthy);
+    take_off(&row->healthy, crowd->refusing.healthy);
+    uint32_t well = row->running;
+    take_off(&well, row->unhealthy);
+    row->unhealthy += crowd->refusing.all < well ? crowd->refusing.all : well;
 }
 
 void mst_cluster_facts(struct mst_cluster *c,
@@ -706,7 +712,7 @@ void mst_cluster_facts(struct mst_cluster *c,
         .now_ms = c->now_ms,
     };
     if (out->crowd != NULL) {
-        leave_out_unknown(&out->own_row, out->crowd);
+        correct_counts(&out->own_row, out->crowd);
     }
     if (out->row->running == 0 && row->app->instances > 0) {
         out->stranded = find_stranded(c, row->app);

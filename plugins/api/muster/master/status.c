@@ -183,17 +183,19 @@ static void app_finding(struct summary *s,
 {
     const struct mu_app_row *r = f->row;
     const char *id = r->app->id, *host = host_to_blame(s->cluster, f, status);
-    /* Except for waiting, `why` quotes tasks and checks, which may print secrets. */
+    uint32_t sick = status == MST_UNHEALTHY ? mst_failing_check_count(f) : 0;
+    bool names_port = status == MST_UNHEALTHY && sick == 0;
+    /* Any other `why` quotes tasks and checks, which may print secrets. */
+    bool is_why_safe = status == MST_WAITING || names_port;
     const char *symptom = status == MST_FAILING ? mst_symptom(&f->symptoms) : NULL;
     if (symptom != NULL) {
         mu_buf_clear(why);
         mst_put_symptoms(&f->symptoms, why);
-    } else if (status != MST_WAITING) {
+    } else if (!is_why_safe) {
         mu_buf_clear(why);
-        (void)mu_buf_printf(
-            why, "%" PRIu32 " of %" PRIu32 " instances %s",
-            status == MST_UNHEALTHY && r->unhealthy > 0 ? r->unhealthy : r->running,
-            r->app->instances, status == MST_UNHEALTHY ? "fail a health check" : "run");
+        (void)mu_buf_printf(why, "%" PRIu32 " of %" PRIu32 " instances %s",
+                            sick > 0 ? sick : r->running, r->app->instances,
+                            sick > 0 ? "fail a health check" : "run");
     }
     mu_auto_free char *key = plug_format("app%s", id);
     mu_auto_free char *text =

@@ -105,6 +105,7 @@ static void on_app_task(void *arg, const void *row)
     static const struct mu_checks none = {0};
     struct mst_task_view known;
     mst_view_app_task(t, &known);
+    known.port = mst_judge_port(t, wr->viewer.host->wall_ms(wr->viewer.host));
     add_known(wr, &known);
     write_checks(wr, t->app != NULL ? &t->app->checks : &none, t->checks,
                  wr->is_unknown ? 0 : t->check_count);

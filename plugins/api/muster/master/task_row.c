@@ -42,6 +42,18 @@ const char *mst_first_check(const struct mu_app_task_row *t)
                                                                          : NULL;
 }
 
+enum mst_port mst_judge_port(const struct mu_app_task_row *t, int64_t now_ms)
+{
+    enum { USUAL_START_MS = 60 * 1000 };
+    if (t->closed_port == 0) {
+        return MST_PORT_OPEN;
+    }
+    /* A health check that has not passed yet decides how long a start may take. */
+    bool is_starting = mst_failed_check(t) != NULL || mst_first_check(t) != NULL ||
+                       (t->awaits_ports && now_ms - t->started_ms < USUAL_START_MS);
+    return is_starting ? MST_PORT_AWAITED : MST_PORT_REFUSING;
+}
+
 bool mst_may_serve(const struct mu_app_task_row *t)
 {
     for (size_t i = 0; t->app != NULL && i < t->app->checks.count; i++) {
@@ -301,8 +313,13 @@ static void write_state(struct mu_jw *w, const struct mst_task_view *v)
         return;
     }
     mu_jw_kv_string(w, "state", state);
-    if (v->has_healthy && !v->is_unknown && v->state != MU_TASK_UNREACHABLE) {
-        mu_jw_kv_bool(w, "healthy", v->healthy);
+    if (v->is_unknown || v->state == MU_TASK_UNREACHABLE) {
+        return;
+    }
+    if (v->port == MST_PORT_REFUSING || (v->has_healthy && !v->healthy)) {
+        mu_jw_kv_bool(w, "healthy", false);
+    } else if (v->port == MST_PORT_OPEN && v->has_healthy) {
+        mu_jw_kv_bool(w, "healthy", true);
     }
 }
 
@@ -365,6 +382,7 @@ void mst_write_known_task(struct mu_jw *w,
         both.started_ms = known->started_ms;
     }
     both.version_ms = known->version_ms;
+    both.port = known->port;
     both.role_check = known->role_check;
     both.awaits_turn = known->awaits_turn;
     both.has_number = known->has_number;

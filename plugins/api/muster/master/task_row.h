@@ -12,13 +12,21 @@ extern const struct mst_why_words {
     const char *name, *intro;
 } mst_why_words[];
 
+/* The ports that the gateways use. */
+enum mst_port {
+    MST_PORT_OPEN,     /* or nothing says otherwise */
+    MST_PORT_AWAITED,  /* the task is still starting, so it is not healthy yet */
+    MST_PORT_REFUSING, /* the task is unhealthy, whatever its checks say */
+};
+
 /* All strings are borrowed. NULL, "" and 0 mean that a member is not known. */
 struct mst_task_view {
     const char *id, *app_id, *node, *host, *ip, *framework;
     const char *container; /* its name, if the task is a container of a pod */
     uint32_t state;
     bool has_healthy, healthy, is_canary;
-    bool is_unknown; /* `state` and the health are only the last news from its host */
+    enum mst_port port; /* the caller of mst_view_app_task() sets it */
+    bool is_unknown;    /* `state` and the health are only the last news from its host */
     bool awaits_turn;
     bool has_number;
     uint32_t number;     /* as in struct mu_home_row */
@@ -42,6 +50,8 @@ const char *mst_failed_check(const struct mu_app_task_row *t);
 /* If the task waits for its first health check, return the text that says when this check
  * runs. Otherwise return NULL. */
 const char *mst_first_check(const struct mu_app_task_row *t);
+/* `now_ms` is the wall clock's time. */
+enum mst_port mst_judge_port(const struct mu_app_task_row *t, int64_t now_ms);
 /* Has a running task opened its ports and passed its latest health checks? */
 bool mst_may_serve(const struct mu_app_task_row *t);
 /* Return what the agent does to start the task, such as "pulling image 'x'", or NULL. */

@@ -38,6 +38,7 @@ static bool is_wanted(const struct mst_task_list *l,
 struct element {
     struct mu_jw *w;
     struct mst_task_view view;
+    int64_t now_ms;
     bool is_written;
 };
 
@@ -46,6 +47,7 @@ static void on_app_task(void *arg, const void *row)
     struct element *e = arg;
     struct mst_task_view known;
     mst_view_app_task(row, &known);
+    known.port = mst_judge_port(row, e->now_ms);
     mst_write_known_task(e->w, &e->view, &known);
     e->is_written = true;
 }
@@ -75,7 +77,7 @@ static void on_task(void *arg, const void *row)
     if (!is_wanted(l, t, &app) || !mst_page_has(&l->page, &l->count)) {
         return;
     }
-    struct element e = {.w = &l->json.w};
+    struct element e = {.w = &l->json.w, .now_ms = l->cluster->now_ms};
     mst_view_task(t, &e.view);
     e.view.app_id = app.s;
     e.view.host = mst_cluster_host(l->cluster, t->info->agent_id.s);

@@ -231,6 +231,12 @@ static bool put_closed(const struct mst_app_facts *f, struct mu_buf *out)
     return true;
 }
 
+uint32_t mst_failing_check_count(const struct mst_app_facts *f)
+{
+    uint32_t refusing = f->crowd != NULL ? f->crowd->refusing.all : 0;
+    return f->row->unhealthy > refusing ? f->row->unhealthy - refusing : 0;
+}
+
 static void why_unhealthy(const struct mst_app_facts *f, struct mu_buf *out)
 {
     put_share(f, f->row->unhealthy, out);
@@ -433,7 +439,7 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         why_deploying(f, why);
         return MST_DEPLOYING;
     }
-    if (row->unhealthy > 0) {
+    if (mst_failing_check_count(f) > 0) {
         why_unhealthy(f, why);
         return MST_UNHEALTHY;
     }
@@ -449,7 +455,7 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         return MST_FAILING;
     }
     if (put_closed(f, why)) {
-        return f->crowd->is_closed_for_long ? MST_UNHEALTHY : MST_DEPLOYING;
+        return f->crowd->refusing.all > 0 ? MST_UNHEALTHY : MST_DEPLOYING;
     }
     if (row->app->holds_only) {
         return judge_holder(f, why);

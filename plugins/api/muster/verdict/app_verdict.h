@@ -70,7 +70,11 @@ struct mst_crowd {
     const char *lost_host;         /* of a task; NULL: all their agents are connected */
     int64_t oldest_config_ms, started_ms; /* started_ms: of the youngest task */
     struct mst_example closed;            /* text: which port is closed */
-    bool is_closed_for_long;              /* one of these tasks is past a usual start */
+    /* The tasks of `closed` that are unhealthy only because of their port, and how many
+     * of them the scheduler counts as healthy. */
+    struct {
+        uint32_t all, healthy;
+    } refusing;
     uint32_t ending;
     enum mst_absence absence; /* of away.host */
     /* The tasks of `away` that the scheduler still counts in its row. */
@@ -100,8 +104,9 @@ struct mst_deployment {
 };
 
 struct mst_app_facts {
-    const struct mu_app_row *row; /* its numbers leave unknown instances out */
-    struct mu_app_row own_row;    /* room for `row`, so the facts must not move */
+    /* Its numbers leave unknown instances out, and count refusing ones as unhealthy. */
+    const struct mu_app_row *row;
+    struct mu_app_row own_row; /* room for `row`, so the facts must not move */
     struct mst_stranded stranded;
     /* NULL: there is none. */
     const struct mst_queued *queued;
@@ -116,6 +121,8 @@ struct mst_app_facts {
 
 /* Return the number of instances whose host gives no news. */
 uint32_t mst_unknown_count(const struct mst_app_facts *f);
+/* The unhealthy instances, without those that only have a closed port. */
+uint32_t mst_failing_check_count(const struct mst_app_facts *f);
 /* A first release has never served anybody, so its failures are no outage. */
 bool mst_is_first_release(const struct mst_app_facts *f);
 /* Is a host without news the reason why no instance is known to run? */

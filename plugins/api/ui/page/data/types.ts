@@ -321,8 +321,8 @@ export interface AppRow extends Wait {
   worker?: boolean; // The app is a Compose service without a published port or a domain, and has never been seen listening or healthy.
   given_up?: number; // Number of instances that have failed and do not restart.
   running: number; // Number of running instances.
-  healthy: number; // Number of instances that pass their health checks.
-  unhealthy: number; // Number of instances that fail their health checks.
+  healthy: number; // Number of instances that pass their health checks and are not `unhealthy`.
+  unhealthy: number; // Number of instances that fail their health checks, or whose port refuses the gateway.
   staged: number; // Number of instances that are starting.
   unknown?: number; // Number of instances on disconnected hosts. The other counts exclude them.
   outage?: "down" | "unknown"; // Set if no instance is known to be running. `unknown` means that the agent may only be restarting.
@@ -537,7 +537,7 @@ export interface TaskRow {
   framework?: string; // Framework ID.
   state: string; // Mesos task state in lower case, such as `running`. `unknown` while the host is disconnected.
   last_state?: string; // Last reported state, if `state` is `unknown`.
-  healthy?: boolean; // Health check result. Absent if there is none.
+  healthy?: boolean; // Health check result, or false if a port refuses the gateway. Absent if there is no result, or while the task is opening its ports.
   role?: "unknown" | "standby" | "holder"; // Role check result. `holder` is the primary.
   instance_number?: number; // Stable number of an instance with persistent volumes, as in its name `1.db`.
   awaits_turn?: boolean; // The task must leave its host, but stopping it now would put the primary role at risk.
@@ -1098,7 +1098,7 @@ export interface ServiceInstance {
     address: string; // Address that traffic is sent to.
   }[]; // Where the instance listens.
   state: "up" | "down" | "leaving" | "unknown"; // Load balancing state.
-  why?: string; // Why the instance gets no traffic.
+  why?: string; // Why the instance gets no traffic, or refuses it.
 }
 
 /* With `view=problems`, a service has only `id` and `problems`. `view=domains` lists only the services that have a domain, without their instances. */
@@ -1116,7 +1116,7 @@ export interface Service {
   closed?: boolean; // Whether other groups need `reachableFrom` or a shared network to connect.
   reachable_from?: string[]; // Groups and apps that may connect to all ports.
   instances?: ServiceInstance[]; // Instances of the service.
-  up?: number; // How many instances get traffic.
+  up?: number; // How many instances get traffic, without those whose port refuses it.
   instance_count?: number; // Total number of instances.
 }
 
