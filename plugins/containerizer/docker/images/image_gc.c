@@ -128,9 +128,10 @@ static void read_list(struct dkr_pulled_file *f)
     mu_buf_init(&text, FILE_MAX_BYTES);
     char piece[1024];
     size_t n = 0;
-    while ((n = fread(piece, 1, sizeof(piece), stream)) > 0) {
+    do {
+        n = fread(piece, 1, sizeof(piece), stream);
         (void)mu_buf_append(&text, piece, n);
-    }
+    } while (n == sizeof(piece));
     (void)fclose(stream); /* it was only read */
     if (dkr_decode_pulled(mu_buf_str(&text), text.len, &f->list, &err) < 0) {
         host->log(host, MU_WARN,
