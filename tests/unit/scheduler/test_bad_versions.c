@@ -383,6 +383,81 @@ static void the_outage_of_a_dependency_fails_no_probation(void **state)
     assert_story(w, "/a", "v2 succeeded, v1 succeeded");
 }
 
+static void take_home(void *arg, const void *data)
+{
+    const struct mu_home_row *row = data;
+    const char *ids[] = {row->app_id, row->agent_id, row->host, row->id, "data", "k", ""};
+    for (size_t i = 0; i < MU_COUNT_OF(ids); i++) {
+        mu_strings_add(arg, ids[i]);
+    }
+}
+
+static void restore(const char *id)
+{
+    struct mu_strings ids = {0};
+    assert_int_equal(scheduler_query(w->s, &w->now, MU_Q_HOMES, id, take_home, &ids), 1);
+    const struct mu_command_request c = {.struct_size = sizeof(c),
+                                         .type = MU_CMD_VOLUME_RESTORE,
+                                         .ids = (const char *const *)ids.v,
+                                         .id_count = ids.count};
+    uint64_t command = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, command);
+    mu_strings_release(&ids);
+}
+
+static struct mu_app *with_disk(struct mu_app *a)
+{
+    *mu_app_add_disk(a) = (struct mu_persistent_volume){
+        .container_path = mu_xstrdup("data"), .disk = MU_DISK_ROOT, .size_milli = 100000};
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    a->unreachable.disabled = a->rolls_back_over_data = true;
+    return a;
+}
+
+enum relation { OWNER, BORROWER, CLIENT, STRANGER, RELATIONS };
+
+static struct mu_app *related(enum relation relation, const char *cmd)
+{
+    struct mu_app *a = service("/a", cmd);
+    if (relation == BORROWER) {
+        mu_pairs_add(&a->borrows, "lent", "/b data");
+    } else if (relation == CLIENT) {
+        mu_strings_add(&a->dependencies, "/b");
+    }
+    return relation == OWNER ? with_disk(a) : a;
+}
+
+static void crashes_after_a_restore_say_nothing_about_the_release(void **state)
+{
+    (void)state;
+    for (unsigned n = 0; n < 2 * RELATIONS; n++) {
+        enum relation relation = n / 2;
+        bool is_first = n % 2 == 1;
+        deploy(w, with_check(with_disk(service("/b", "b1"))));
+        probe("b1", true, 1);
+        pass(10);
+        if (!is_first) {
+            deploy(w, related(relation, "v1"));
+            pass(10);
+        }
+        deploy(w, related(relation, "v2"));
+        pass(10);
+        /* The scheduler refuses this restore while a borrower has a task. */
+        w->offer_nothing = true;
+        end_one(w, "v2", MU_TASK_FAILED);
+        restore(relation == OWNER ? "/a" : "/b");
+        w->offer_nothing = false;
+        crashes(0, "v2", 0);
+        pass(10);
+        probe("b1", true, 1);
+        pass(60);
+        bool is_kept = strcmp(view_app(w, "/a").cmd, "v2") == 0;
+        assert_int_equal(is_kept && row_of_a().is_known_good, relation != STRANGER);
+        start_over();
+    }
+}
+
 /* ---- migrations ---- */
 
 static void begin_migration(struct mu_app *next)
@@ -698,6 +773,7 @@ int main(void)
         TEST(a_late_final_exit_is_rolled_back_despite_failed_commits),
         TEST(a_version_without_a_mark_survives_an_outage_under_a_new_leader),
         TEST(the_outage_of_a_dependency_fails_no_probation),
+        TEST(crashes_after_a_restore_say_nothing_about_the_release),
         TEST(a_migration_outlasts_its_check_and_the_deadline),
         TEST(a_check_that_replaces_instances_spares_a_migration),
         TEST(one_long_or_interrupted_attempt_rules_out_the_rollback),

@@ -18,6 +18,7 @@
 #include "machine/homes/sites.h"
 #include "machine/homes/way_back.h"
 #include "machine/machine.h"
+#include "machine/releases/probation.h"
 #include "machine/store/batch.h"
 #include "machine/store/commits.h"
 #include "machine/store/records.h"
@@ -386,6 +387,10 @@ void restore_apply(struct scheduler *s, const struct proposal *p)
         homes_load(s, r);
         home_find(s, r->app_id, &r->id)->is_from_backup =
             r->is_switched && !p->command->create_only;
+        /* With create_only, the command moves the data and does not change it. */
+        if (!p->command->create_only) {
+            probation_note_restore(s, r->app_id);
+        }
     }
     homes_set_timer(s);
     app_mark_dirty(s, app_make(s, r->app_id));

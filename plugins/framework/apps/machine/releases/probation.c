@@ -1,6 +1,9 @@
 /* See probation.h. */
 #include "machine/releases/probation.h"
 
+#include <string.h>
+
+#include "apps/app_borrows.h"
 #include "apps/compose_service.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
@@ -177,6 +180,24 @@ void probation_note_crash(const struct scheduler *s, const struct sched_task *t)
     }
     if (p->update == UPDATE_REVOCABLE) {
         p->update = UPDATE_CRASHING;
+    }
+}
+
+void probation_note_restore(struct scheduler *s, const char *owner)
+{
+    mu_omap_foreach (e, &s->apps) {
+        struct sched_app *a = e->value;
+        struct probation *p = probation_of(a);
+        if (p == NULL ||
+            !(strcmp(a->id, owner) == 0 || plug_borrows_from(a->def, owner, NULL) ||
+              release_names_job(&a->def->dependencies, owner))) {
+            continue;
+        }
+        p->is_open = false;
+        /* A crash loop from before the restore still fails its release. */
+        if (p->update == UPDATE_REVOCABLE) {
+            p->update = UPDATE_NONE;
+        }
     }
 }
 

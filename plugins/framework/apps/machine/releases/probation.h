@@ -9,6 +9,8 @@
  * If a crashing configuration came with an update, the scheduler deploys it again and
  * fails that release at once. The usual rollback follows.
  *
+ * After a restore, the data may cause the crashes, so they fail no probation.
+ *
  * Only the marks are stored. A new leader can mark an earlier release as good, but
  * not as crashing: a version from before the marks may have served for years. */
 #ifndef MU_APPS_MACHINE_RELEASES_PROBATION_H
@@ -40,7 +42,7 @@ enum probation_update {
 /* Times are monotonic. */
 struct probation {
     int64_t config_ms; /* last_config_ms of the configuration that the rest is about */
-    bool is_open;      /* this leader has released it, and it has not passed yet */
+    bool is_open;      /* this leader has released it, and its crashes still count */
     bool was_server;   /* its predecessor had open ports, and it had to open some */
     enum probation_update update;
     struct crash_loop crashes;
@@ -53,6 +55,9 @@ struct probation {
 void probation_begin(struct sched_app *a);
 /* A crash does not count while a dependency of the app is down or may be starting. */
 void probation_note_crash(const struct scheduler *s, const struct sched_task *t);
+/* A restore has replaced the data of the app `owner`. That concerns the app itself, and
+ * the services that mount its volumes or depend on it. */
+void probation_note_restore(struct scheduler *s, const char *owner);
 /* Is a dependency down or starting that the app's own deployment does not change? */
 bool probation_misses_dependency(const struct scheduler *s, const struct sched_app *a);
 /* Set ended_unready of the current version (struct mu_app_row). */
