@@ -946,6 +946,38 @@ static void a_service_that_never_opens_a_published_port_is_shown(void **state)
     }
 }
 
+/* As after a move or a restore. */
+static void a_server_with_data_is_not_ready_until_it_listens_again(void **state)
+{
+    (void)state;
+    for (int n = 0; n < 4; n++) {
+        bool has_data = n < 2;
+        open_scene(OWN_PROXY);
+        struct mu_app *a = declaring("/a", "without metrics", n % 2 ? MAIN : 0, 0);
+        if (has_data) {
+            *mu_app_add_disk(a) =
+                (struct mu_persistent_volume){.container_path = mu_xstrdup("data"),
+                                              .disk = MU_DISK_ROOT,
+                                              .size_milli = 100000};
+            a->upgrade = (struct mu_upgrade_strategy){0};
+            a->unreachable.disabled = true;
+        }
+        begin_with(a, NULL);
+        scene.have_servers_died = true;
+        assert_true(comes_back_after(MU_TASK_FAILED));
+        for (int leader = 0; leader < 2; leader++) {
+            pass(70);
+            assert_int_equal(shown_closed_port(), has_data ? MAIN : 0);
+            world_crash(w);
+        }
+        scene.have_servers_died = false;
+        pass(10);
+        assert_int_equal(shown_closed_port(), 0);
+        assert_true(is_served(MAIN));
+        close_scene();
+    }
+}
+
 static void take_host_port(void *arg, const void *data)
 {
     const struct mu_app_task_row *row = data;
@@ -1005,6 +1037,7 @@ int main(void)
         cmocka_unit_test(a_server_stays_one_when_its_first_version_is_pruned),
         cmocka_unit_test(a_service_that_never_opens_a_published_port_is_shown),
         cmocka_unit_test(the_closed_port_of_a_plain_app_with_a_domain_is_shown),
+        cmocka_unit_test(a_server_with_data_is_not_ready_until_it_listens_again),
         cmocka_unit_test(the_user_can_accept_a_closed_port),
         cmocka_unit_test(no_flag_accepts_the_closed_port_of_a_domain),
         cmocka_unit_test(a_return_to_a_version_with_fewer_ports_needs_no_flag),

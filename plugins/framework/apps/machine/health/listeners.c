@@ -211,6 +211,19 @@ static struct readiness judge_ports(const struct scheduler *s,
     return readiness_judge(&f);
 }
 
+/* Outside a release, the scheduler gives up on an inner port, because another version may
+ * not use it, or only one instance may open it, such as the holder of a lock. Neither
+ * explains why the only server of some data opens no port after a move or a restore. */
+static bool
+may_forgo_port(const struct sched_task *t, struct readiness r, struct servers others)
+{
+    bool has_data = t->def->disk_count + t->def->borrows.count > 0;
+    bool is_needed = has_data && r.verdict == READINESS_LACKS_FORMER &&
+                     t->app->deployment == NULL && others.old + others.current == 0;
+    return !is_needed && !is_judged_by_release(t) &&
+           !readiness_is_on_gateways(exposing_version(t), r.port);
+}
+
 static enum listeners_state next_listeners_state(const struct scheduler *s,
                                                  const struct sched_task *t,
                                                  struct readiness r,
@@ -219,12 +232,12 @@ static enum listeners_state next_listeners_state(const struct scheduler *s,
     if (r.verdict == READINESS_READY) {
         return LISTENERS_READY;
     }
-    /* Only one instance at a time may open an inner port, such as the holder of a lock.
-     */
     uint64_t age_ms = s->now.mono_ms - t->running_ms;
-    if (!is_judged_by_release(t) &&
-        !readiness_is_on_gateways(exposing_version(t), r.port)) {
-        return age_ms < READINESS_PATIENCE_MS ? LISTENERS_AWAITED : LISTENERS_READY;
+    if (may_forgo_port(t, r, others)) {
+        /* The status would call an overdue instance unhealthy, if only for a moment. */
+        bool is_over =
+            age_ms >= READINESS_PATIENCE_MS || task_rare(t)->listeners.is_overdue;
+        return is_over ? LISTENERS_READY : LISTENERS_AWAITED;
     }
     if (age_ms < port_patience_ms(t, others, r.port)) {
         return LISTENERS_AWAITED;
