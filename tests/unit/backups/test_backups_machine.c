@@ -368,19 +368,23 @@ static void a_finished_operation_fails_only_if_its_app_is_down(void **state)
         struct bk_app_facts facts;
         enum bk_readiness result;
     } rows[] = {
-        /* wanted, running, healthy, unhealthy, has_check, has_failed, waited_ms */
-        {{0, 0, 0, 0, true, true, S}, BK_READY},
-        {{2, 1, 1, 0, true, true, 0}, BK_READY},
-        {{1, 1, 0, 0, true, false, 10 * S}, BK_GETS_READY},
-        {{1, 1, 0, 0, true, false, BK_PATIENCE_MS + 1}, BK_UNREADY},
-        {{1, 1, 0, 1, true, false, S - 1}, BK_GETS_READY},
-        {{1, 1, 0, 1, true, false, S}, BK_UNREADY},
-        {{1, 1, 0, 0, false, false, 0}, BK_GETS_READY},
-        {{1, 1, 0, 0, false, false, S}, BK_READY},
-        {{1, 1, 0, 0, false, true, S}, BK_GETS_READY},
-        {{1, 1, 0, 0, false, true, 4 * S}, BK_READY},
-        {{1, 0, 0, 0, false, true, S}, BK_UNREADY},
-        {{1, 0, 0, 0, false, false, S}, BK_GETS_READY},
+        /* wanted, running, healthy, unhealthy, has_check, has_failed, waited_ms,
+         * has_closed_port */
+        {{0, 0, 0, 0, true, true, S, false}, BK_READY},
+        {{2, 1, 1, 0, true, true, 0, false}, BK_READY},
+        {{1, 1, 0, 0, true, false, 10 * S, false}, BK_GETS_READY},
+        {{1, 1, 0, 0, true, false, BK_PATIENCE_MS + 1, false}, BK_UNREADY},
+        {{1, 1, 0, 1, true, false, S - 1, false}, BK_GETS_READY},
+        {{1, 1, 0, 1, true, false, S, false}, BK_UNREADY},
+        {{1, 1, 0, 0, false, false, 0, false}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, false, S, false}, BK_READY},
+        {{1, 1, 0, 0, false, true, S, false}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, true, 4 * S, false}, BK_READY},
+        {{1, 0, 0, 0, false, true, S, false}, BK_UNREADY},
+        {{1, 0, 0, 0, false, false, S, false}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, false, 4 * S, true}, BK_GETS_READY},
+        {{1, 1, 1, 0, true, false, 4 * S, true}, BK_GETS_READY},
+        {{1, 1, 0, 0, false, false, BK_PORT_MS, true}, BK_UNREADY},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

@@ -121,11 +121,18 @@ enum bk_borrowers bk_borrowers_look(const struct bk_env *env, json_t *record, ch
 /* ---- after the operation ---- */
 
 struct users_look {
+    const struct bk_env *env;
     const json_t *record;
     uint64_t waited_ms;
     enum bk_readiness worst;
     char **id;
 };
+
+static void find_closed_port(void *arg, const void *row)
+{
+    struct bk_app_facts *f = arg;
+    f->has_closed_port |= ((const struct mu_app_task_row *)row)->closed_port != 0;
+}
 
 static void judge_user(void *arg, const void *data)
 {
@@ -150,6 +157,9 @@ static void judge_user(void *arg, const void *data)
     for (size_t i = 0; i < app->checks.count; i++) {
         f.has_check |= app->checks.v[i].purpose == MU_CHECK_HEALTH;
     }
+    /* A pod has no such rows, and nobody watches its ports. */
+    (void)l->env->core->query(l->env->core, MU_Q_APP_TASKS, app->id, find_closed_port,
+                              &f);
     enum bk_readiness own = bk_judge_readiness(&f);
     if (own > l->worst) {
         l->worst = own;
@@ -162,7 +172,7 @@ enum bk_readiness bk_users_look(const struct bk_env *env,
                                 uint64_t waited_ms,
                                 char **out_id)
 {
-    struct users_look l = {record, waited_ms, BK_READY, out_id};
+    struct users_look l = {env, record, waited_ms, BK_READY, out_id};
     int rc = env->core->query(env->core, MU_Q_APPS, NULL, judge_user, &l);
     rc = rc < 0 ? rc : env->core->query(env->core, MU_Q_PODS, NULL, judge_user, &l);
     return rc < 0 ? BK_GETS_READY : l.worst;

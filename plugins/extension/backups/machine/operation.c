@@ -221,10 +221,12 @@ enum bk_readiness bk_judge_readiness(const struct bk_app_facts *f)
     /* Without a check, only time tells a running task from one that will crash again. */
     uint64_t proof_ms = f->has_failed ? 4 * BK_SETTLE_MS : BK_SETTLE_MS;
     bool is_proven = f->has_check ? f->healthy >= f->running : f->waited_ms >= proof_ms;
-    if (f->wanted == 0 || (f->running > 0 && f->unhealthy == 0 && is_proven)) {
+    bool is_well = f->running > 0 && f->unhealthy == 0 && !f->has_closed_port;
+    if (f->wanted == 0 || (is_well && is_proven)) {
         return BK_READY;
     }
-    bool is_down = f->unhealthy > 0 || (f->has_failed && f->running == 0);
+    bool is_down = f->unhealthy > 0 || (f->has_failed && f->running == 0) ||
+                   (f->has_closed_port && f->waited_ms >= BK_PORT_MS);
     return (has_settled && is_down) || f->waited_ms > BK_PATIENCE_MS ? BK_UNREADY
                                                                      : BK_GETS_READY;
 }

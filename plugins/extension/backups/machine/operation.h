@@ -139,12 +139,15 @@ void bk_machine_answer(struct bk_machine *m, enum bk_answer answer);
 enum bk_readiness { BK_READY, BK_GETS_READY, BK_UNREADY };
 /* An app may still show the failure for which a person has restored its data. */
 enum { BK_SETTLE_MS = 15 * 1000 };
+/* An app's status allows a minute for a port to open. */
+enum { BK_PORT_MS = 60 * 1000 + BK_SETTLE_MS };
 
 struct bk_app_facts {
     uint32_t wanted, running, healthy, unhealthy;
     bool has_check;
-    bool has_failed;    /* a task, since the operation has ended */
-    uint64_t waited_ms; /* since the last operation of the app's group */
+    bool has_failed;      /* a task, since the operation has ended */
+    uint64_t waited_ms;   /* since the last operation of the app's group */
+    bool has_closed_port; /* a task has not opened a port that it should */
 };
 /* A waiting client judges by the app's status, and reports a failure itself. This rule is
  * for operations without such a client, so it fails only what that client would fail. */
