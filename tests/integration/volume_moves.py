@@ -352,6 +352,10 @@ def a_restore_is_done_when_the_service_is_ready():
         c.run("volume", "restore", "shop/db", "--backup=latest", "--detach")
         wait(lambda: any(one["kind"] == "restore" and one["id"] != last["id"] and "/shop/db was not ready" in one.get("reason", "") for one in c.get("/muster/backups")["operations"]),
              "the leader records the same result without a waiting command", 120)
+        undo = re.search(r"'muster (volume restore \w+)'", said)
+        check(undo, "a failed restore says how to undo it", said)
+        gate.touch()
+        c.run(*undo[1].split())
 
 
 def data_under_a_former_key_is_not_mistaken():

@@ -409,6 +409,40 @@ static void tell_end(const struct bk_operation *o)
     mu_notice_tell(o->env->host, &n);
 }
 
+struct replaced_search {
+    const json_t *record;
+    int64_t kept_ms;
+    char *id;
+};
+
+/* An earlier failure may have left an older copy of the same instance. */
+static void find_replaced(void *arg, const void *row)
+{
+    struct replaced_search *search = arg;
+    const struct mu_volume_row *v = row;
+    if (v->role == NULL && v->home_id != NULL && v->kept_ms > search->kept_ms &&
+        plug_has_text(search->record, OPERATION.instance, v->home_id)) {
+        search->kept_ms = v->kept_ms;
+        mu_text_set(&search->id, v->id);
+    }
+}
+
+/* Returns a sentence to append, or "" if there is no restore to undo. The caller frees
+ * it. */
+static char *advise_undo(const struct bk_env *env, const json_t *record)
+{
+    struct replaced_search search = {.record = record};
+    if (plug_has_text(record, OPERATION.kind, "restore")) {
+        (void)env->core->query(env->core, MU_Q_VOLUMES,
+                               plug_get_text(record, OPERATION.source), find_replaced,
+                               &search);
+    }
+    mu_auto_free char *id = search.id;
+    return id != NULL
+               ? mu_xasprintf(". To undo the restore, run 'muster volume restore %s'", id)
+               : mu_xstrdup("");
+}
+
 void bk_operation_note_unready(struct bk_env *env, json_t *record, const char *unready)
 {
     if (!plug_has_text(record, OPERATION.state, "done")) {
@@ -418,8 +452,10 @@ void bk_operation_note_unready(struct bk_env *env, json_t *record, const char *u
     /* All viewers of the app read the reason, so it names no app of another group. */
     struct mu_app *app =
         unready != NULL && !plug_is_stranger(unready, id) ? bk_app(env, unready) : NULL;
-    mu_auto_free char *reason = mu_xasprintf("the data is in place, but %s was not ready",
-                                             app != NULL ? app->id : "a service");
+    mu_auto_free char *undo = advise_undo(env, record);
+    mu_auto_free char *reason =
+        mu_xasprintf("the data is in place, but %s was not ready%s",
+                     app != NULL ? app->id : "a service", undo);
     mu_app_unref(app);
     plug_set(record, OPERATION.state, json_string("failed"));
     plug_set(record, OPERATION.reason, bk_string(reason));
