@@ -272,6 +272,7 @@ static void an_end_is_shown_only_when_it_is_stored(void **state)
     pending.done(mu_steal(&pending.done_arg), 0, NULL);
     expect_shown(&env, "state", "failed");
     assert_int_equal(l.operation_count, 0);
+    json_decref(l.watched);
 }
 
 int main(void)
