@@ -18,7 +18,8 @@ const ANY_DISK = { MUSTER_SUPPLIES_DISK_PERCENT: "100", MUSTER_SUPPLIES_MEMORY_P
 export async function freePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const port = 10_000 + Math.floor(Math.random() * 10_000);
+    /* fetch() and browsers refuse the port 10080. */
+    const port = 10_100 + Math.floor(Math.random() * 9_900);
     const server = createServer();
     const isFree = await new Promise<boolean>((done) => server.once("error", () => done(false)).listen(port, "127.0.0.1", () => done(true)));
     if (isFree) ports.add(port);

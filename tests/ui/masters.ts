@@ -1,7 +1,7 @@
 /* Runs two masters and an agent that use a real ZooKeeper. master-1 is the first leader.
  * Reading and changing both need a sign-in. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts, MUSTER, until } from "./cluster";
@@ -36,7 +36,10 @@ export class Masters {
     const master = async (name: string, port: number, appPort: number) => {
       this.run("master", `--zk=${this.zk}`, `--hostname=${name}`, `--port=${port}`, `--marathon_port=${appPort}`, `--credentials=${users}`, "--authenticate_agents", ...mustSignIn);
       this.standbyUrl = `http://127.0.0.1:${appPort}`;
-      await until(`${name} answers`, async () => (await this.ask("/v2/apps")).ok);
+      await until(`${name} answers`, async () => (await this.ask("/v2/apps")).ok).catch((error: unknown) => {
+        console.log(`Ports: ${ports.join(", ")}\n${readFileSync(join(this.dir, "log"), "utf8")}`);
+        throw error;
+      });
     };
     await master("master-1", ports[0], ports[1]);
     this.leaderUrl = this.standbyUrl;
