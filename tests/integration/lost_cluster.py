@@ -148,7 +148,8 @@ def a_full_target_heals():
         check(stored() == before and shutil.disk_usage(s.target).free >= free - (1 << 20), "without the leader's consent, only the parts of the upload go")
 
         subprocess.run(["sh", "-c", 'cat /dev/zero >"$0" 2>/dev/null', s.target / "filler"], check=False)
-        failed = s.run("upload", "muster volume forget", os.urandom(40 << 20), scope=2, **order)
+        failed = s.run("upload", "is full", os.urandom(40 << 20), scope=2, **order)
+        check("muster volume forget" in failed["reason"], "the error names a way out", failed)
         check(stored() == {other, proven, last["snapshot"]} == {one["id"] for one in failed["snapshots"]}, "a target without a free byte is pruned", failed)
         s.run("upload", data=data, scope=2, **order)
         s.run("download", snapshot="latest")
