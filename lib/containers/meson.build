@@ -5,7 +5,7 @@ common_sources += files('docker/description.c', 'docker/engine_only.c', 'docker/
 
 # Code about images, networks and limits that the containerizers `docker` and `mesos` use. It needs jansson.
 plug_images = static_library('plug_images', 'codec_dns.c', 'codec_rlimits.c', 'docker/describe.c', 'docker/hidden_data.c', 'docker/host_names.c', 'docker/variables.c',
-    'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c', 'images/questions.c', 'images/repository.c',
+    'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/codec_oci.c', 'images/credentials.c', 'images/disk.c', 'images/questions.c', 'images/repository.c',
     'task_dns.c',
     kwargs: lib_kwargs, dependencies: dep_jansson)
 

@@ -6,6 +6,8 @@ if dep_cmocka.found()
                 link_with: relay_kit, dependencies: [test_dep, dep_common, dep_http_wire]),
             suite: 'unit', timeout: 60)
     endforeach
+    test('plug_oci', executable('test_plug_oci', 'test_oci.c', include_directories: inc_plugins, link_with: mu_credentials,
+            dependencies: [test_dep, dep_images]), suite: 'unit', timeout: 120)
     test('plug_mounts', executable('test_plug_mounts', 'test_mounts.c', projects_sources, include_directories: inc_plugins,
             dependencies: [test_dep, dep_locked, autoscale_field, projects_deps]), suite: 'unit')
 endif
