@@ -34,7 +34,7 @@ endif
 has_tests = get_option('tests') and not is_minimal and not get_option('client_only')
 # A library or a helper program that only one plugin needs is left out with that plugin. The tests use the parts of all plugins.
 needs_parts_of = {}
-foreach name : ['api_traffic', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_floating', 'extension_history', 'extension_people']
+foreach name : ['api_traffic', 'containerizer_mesos', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_floating', 'extension_history', 'extension_people']
     needs_parts_of += {name: name in chosen_plugins or 'all' in chosen_plugins or has_tests or get_option('fuzz')}
 endforeach
 
@@ -220,6 +220,15 @@ muster_container = executable('muster-container', muster_container_sources, sani
 muster_fetcher = executable('muster-fetcher', muster_fetcher_sources, sanitizer_hooks, include_directories: inc_plugins, link_with: mu_system,
     dependencies: [loaded_deps, dep_kit, dep_threads], install: true, install_dir: libexecdir)
 helper_programs = {'container': muster_container, 'fetcher': muster_fetcher}
+# It pulls the images of native containers.
+if needs_parts_of['containerizer_mesos']
+    dep_image_decoders = declare_dependency(sources: image_decoder_sources,
+        dependencies: [dep_images, dependency('libarchive', version: '>= 3.6'), dependency('libisal', version: '>= 2.30')])
+    muster_image = executable('muster-image', muster_image_sources, sanitizer_hooks, include_directories: inc_plugins, link_with: mu_system,
+        c_args: ['-iquote', native_source_dir], dependencies: [loaded_deps, dep_image_decoders, dep_threads, dependency('libcrypto'),
+            dependency('libseccomp', version: '>= 2.5')], install: true, install_dir: libexecdir)
+    helper_programs += {'image': muster_image}
+endif
 # The name server of a host, which the plugin api/traffic starts.
 if needs_parts_of['api_traffic']
     subdir('plugins/api/traffic/names')

@@ -40,17 +40,6 @@ static bool changes_runtime(const struct cli_local *h)
     return runtime_option(h->s) != NULL && !has_docker;
 }
 
-static void check_native_programs(struct cli_local *h)
-{
-    mu_auto_free char *packages = mu_xasprintf(
-        "%s%s", cli_local_has_program("skopeo", "--version") ? "" : " skopeo",
-        cli_local_has_program("umoci", "--version") ? "" : " umoci");
-    if (packages[0] != '\0') {
-        cli_local_lack(h, "A native host needs programs for its images: apt install%s",
-                       packages);
-    }
-}
-
 void cli_runtime_check(struct cli_local *h)
 {
     if (runtime_option(h->s) == NULL) {
@@ -67,9 +56,6 @@ void cli_runtime_check(struct cli_local *h)
                               "--containerizers, and then follow "
                               "/usr/share/doc/muster/docs/how-to/switch-runtime.md.");
         }
-    }
-    if (cli_runtime_wants_native(h->s)) {
-        check_native_programs(h);
     }
 }
 

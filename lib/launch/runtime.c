@@ -199,7 +199,7 @@ describe_lack(const struct match_request *in, uint32_t lacks, struct match_resul
     const char *kind = "Docker", *why;
     if ((lacks & MU_LACKS_IMAGES) != 0) {
         kind = "native images";
-        why = "needs the containerizer 'mesos', root, skopeo and umoci";
+        why = "needs the containerizer 'mesos', and root";
     } else if ((lacks & MU_LACKS_COMMANDS) != 0) {
         kind = "commands without an image";
         why = "has no containerizer 'mesos'";

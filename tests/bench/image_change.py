@@ -45,7 +45,7 @@ def run(table, quick):
             image = r.push(archive, f"app:{n}", "--preserve-digests", form="oci-archive")
             for c, store in hosts.items():
                 results[c].append(run_image(c, f"app{n}", image, store))
-    for what, part, column, unit, name in ((f"first start of an image of {size_mb} MB", slice(1), 0, 1, "s"),
-                                           ("start after a change of 1 MB", slice(1, None), 0, 1, "s"), ("added disk for that change", slice(1, None), 1, MB, "MB")):
-        ours, theirs = (statistics.median(result[column] for result in results[c][part]) / unit for c in (native, docker))
-        table.row(f"native host: {what}", f"{ours:.2f} {name}", f"< {1.5 * theirs:.2f} {name}" if part.start else "", f"Docker host: {theirs:.2f} {name}, ratio {ours / theirs:.2f}")
+    # The first image brings the base to the hosts.
+    for what, column, unit, name in ("start after a change of 1 MB", 0, 1, "s"), ("added disk for that change", 1, MB, "MB"):
+        ours, theirs = (statistics.median(result[column] for result in results[c][1:]) / unit for c in (native, docker))
+        table.row(f"native host: {what}", f"{ours:.2f} {name}", f"< {1.5 * theirs:.2f} {name}", f"Docker host: {theirs:.2f} {name}, ratio {ours / theirs:.2f}")

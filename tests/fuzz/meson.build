@@ -14,6 +14,7 @@ if get_option('fuzz')
         'http_router': '',
         'http_server': '',
         'http_text': '',
+        'image_stream': '',
         'jobs': 'api_jobs',
         'journal': '',
         'json': '',
@@ -29,6 +30,7 @@ if get_option('fuzz')
         'v0': 'api_mesos_v0',
         'yaml': '',
     }
+    own_dependencies = {'names': dep_names, 'image_stream': dep_image_decoders}
     foreach name, plugin : fuzz_targets
         fuzz_dir = meson.current_build_dir() / 'found' / name
         run_command('mkdir', '-p', fuzz_dir, check: true)
@@ -36,7 +38,7 @@ if get_option('fuzz')
         if fs.is_dir('corpus' / name)
             fuzz_dirs += meson.current_source_dir() / 'corpus' / name
         endif
-        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], name == 'cron' ? mu_cron : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs + (name == 'names' ? {'dependencies': dep_names} : {})),
+        test('fuzz_' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_with: [plugin == '' ? [] : plugin_parts[plugin], name in ['compose', 'yaml'] ? mu_cli : [], name == 'cron' ? mu_cron : [], mu_mesos, mu_runtime, mu_codec, mu_base], kwargs: fuzz_kwargs + (name in own_dependencies ? {'dependencies': own_dependencies[name]} : {})),
             args: ['-max_total_time=10', '-error_exitcode=1', '-timeout=10', '-print_final_stats=1', '-artifact_prefix=' + fuzz_dir / 'crash-', fuzz_dirs],
             suite: 'fuzz', timeout: 120)
     endforeach

@@ -100,7 +100,7 @@ TESTS = [the_manual_lists_the_allowed_differences, small_tasks_find_the_same, bo
          *if_long(both_servers.postgresql_shuts_down_cleanly_and_keeps_its_rows, both_servers.java_fits_its_heap_to_the_limit_and_runs_its_shutdown_hook)]
 
 if __name__ == "__main__":
-    if not (DOCKER_SOCKET and both_servers.IS_INSTALLED and os.path.exists("/usr/lib/cni/bridge") and shutil.which("skopeo") and shutil.which("umoci")):
+    if not (DOCKER_SOCKET and both_servers.IS_INSTALLED and os.path.exists("/usr/lib/cni/bridge") and shutil.which("skopeo")):
         print("this test needs with-dockerd, and the packages of `scripts/install-packages test`")
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "") else 77)
     with Both() as both:

@@ -194,7 +194,7 @@ def groups(c, web):
 
 
 def the_agent_serves_little(c, web, gate):
-    """The gate holds skopeo back, so that the agent goes on listening."""
+    """The gate holds muster-image back, so that the agent goes on listening."""
     def get(path, **headers):
         return request(5052, "GET", path, headers={"Host": "localhost:5052", **headers})
     other = Image("shop/web", b"other").push(c.ask)
@@ -249,9 +249,11 @@ def retention(c, web):
 
 def one_master():
     c = Cluster(flags=["--images_size=30MB"])
-    (c.dir / "skopeo").write_text(f'#!/bin/sh\nuntil [ -e {c.dir}/gate ]; do sleep 0.05; done\nexec {shutil.which("skopeo")} "$@"\n')
-    (c.dir / "skopeo").chmod(0o755)
-    c.processes[0].prefix = ("env", f"PATH={c.dir}:{os.environ['PATH']}")
+    build = os.path.dirname(os.path.realpath(cluster.MUSTER))
+    (c.dir / "muster-container").symlink_to(f"{build}/muster-container")
+    (c.dir / "muster-image").write_text(f'#!/bin/sh\nuntil [ -e {c.dir}/gate ]; do sleep 0.05; done\nexec {build}/muster-image "$@"\n')
+    (c.dir / "muster-image").chmod(0o755)
+    c.processes[0].args += [f"--launcher_dir={c.dir}"]
     with c:
         web = Image("shop/web", os.urandom(PIECE + 100000))
         uploads(c, web)

@@ -1,5 +1,4 @@
 """`muster init` and the joins make native hosts, and switch no host that has run. The hosts have a mock of systemd, and no Docker."""
-import os
 import pathlib
 
 import cluster
@@ -22,17 +21,10 @@ def new_host(site, number):
     return host
 
 
-def without_program(host, name):
-    """A PATH that has all other programs."""
-    host.run(f"mkdir {host.root}/fewer; cp -sn /usr/bin/* /usr/sbin/* {host.root}/fewer || true; rm {host.root}/fewer/{name}")
-    return f"PATH={host.root}/bin:{os.path.dirname(cluster.MUSTER)}:{host.root}/fewer "
-
-
 def new_hosts_get_the_runtime_and_keep_it():
     with fake_systemd.site() as site:
         first, second = new_host(site, 1), new_host(site, 2)
         refused(first, "muster init --start --containerizers=nativ", "docker or native", code=2)
-        refused(first, without_program(first, "skopeo") + "muster init --start" + NATIVE, "apt install skopeo")
         for option in NATIVE, "", NATIVE:
             first.run("muster init --start" + option)
             check(runtime_of(first) == [NATIVE.strip()], "the first host is native, also after a repeated command", option, runtime_of(first))

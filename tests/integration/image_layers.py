@@ -37,8 +37,8 @@ def tricky_layers():
              entry("t/to-file/old", b"old\n"), entry("t/to-dir", b"file\n"), entry("t/claimed/kept", b"kept\n"), entry("t/secret/file", b"secret\n")],
             again,
             [entry("t/.wh.gone", b""), entry("t/.wh.tree", b""), entry("t/.wh.again", b""), entry("t/.wh.remade", b""), entry("t/opaque/early", b"early\n"),
-             entry("t/opaque/.wh..wh..opq", b""), entry("t/opaque/new", b"new\n"), entry("t/private/without-parent", b"child\n"), entry("t/second", hard="t/linked"),
-             entry("t/lib/through-link", b"through\n"), entry("t/to-file", b"file\n"), entry("t/to-dir"), changed(entry("t/setuid", b""), mode=0o4755, uid=9),
+             entry("t/opaque/.wh..wh..opq", b""), entry("t/opaque/new", b"new\n"), entry("t/private/without-parent", b"child\n"),
+             entry("t/linked", b"again\n"), entry("t/second", hard="t/linked"), entry("t/to-file", b"file\n"), entry("t/to-dir"), changed(entry("t/setuid", b""), mode=0o4755, uid=9),
              changed(entry("t/ping", b""), {"security.capability": NET_RAW, "user.note": b"kept"})],
             [entry("t/remade/new", b"new\n"), changed(entry("t/claimed"), {"trusted.overlay.opaque": b"y"}),
              changed(entry("t/redirected"), {"trusted.overlay.redirect": b"/t/secret"})],
@@ -109,7 +109,7 @@ def an_image_cannot_replace_the_layer_of_another():
                     files["blobs/sha256/" + swaps[-1][1]] = files.pop(name)
         pathlib.Path(folder, "liar:1.tar").write_bytes(tar_of([entry("blobs"), entry("blobs/sha256"), *(entry(*one) for one in files.items())]))
         text = failure_of(c, "liar", "liar:1")
-        check("diffid mismatch" in text, "a layer with another digest is refused", text)
+        check("do not match the digest" in text, "a layer with another digest is refused", text)
         save_image(f"{folder}/honest:latest.tar", [busybox(), HELLO])
         check(run(c, "honest", "honest") == "from the image\n", "the honest image has its own files")
 

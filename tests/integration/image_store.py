@@ -14,7 +14,7 @@ import threading
 import urllib.parse
 
 import cluster
-from cluster import Cluster, check, mounts_below, paths, processes_with, request, wait
+from cluster import Cluster, check, paths, request, wait
 from registry import PASSWORD, Registry, busybox, entry, login, save_image, save_oci, tar_of
 
 HELLO = [entry("hello", b"from the image\n")]
@@ -225,38 +225,6 @@ def an_image_cannot_reach_out_of_its_directory():
             check([p.name for p in outside.iterdir()] == ["secret"], "nothing was written outside", list(outside.iterdir()))
 
 
-def an_agent_that_is_killed_during_a_pull_repeats_the_pull():
-    """A pull runs skopeo and umoci. The test replaces each program in turn with a script that blocks until the agent is killed."""
-    with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
-        save_image(f"{folder}/app:latest.tar", [busybox(), HELLO])
-        path = os.environ["PATH"]
-        for program in "skopeo", "umoci":
-            script = pathlib.Path(folder, program)
-            script.write_text(f"#!/bin/sh\n[ -e {folder}/go ] || {{ echo >{folder}/held; exec sleep 1000; }}\nexec {shutil.which(program)} \"$@\"\n")
-            script.chmod(0o755)
-            os.environ["PATH"] = f"{folder}:{path}"
-            try:
-                with Cluster(docker="", two_processes=True, agent_flags=[f"--docker_registry={folder}"]) as c:
-                    c.accepted("POST", "/v2/apps", app("app", "app"))
-                    wait(pathlib.Path(folder, "held").exists, f"{program} is held up")
-                    work = str(store_of(c) / "work")
-                    check(processes_with(work), "the program runs")
-                    c.processes[1].kill()
-                    wait(lambda: not processes_with(work), "the program dies with the agent")
-                    pathlib.Path(folder, "go").touch()
-                    c.processes[1].start()
-                    task = c.wait_running("app", 1, 60)[0]["id"]
-                    wait(lambda: c.read_sandbox(task, "stdout") == "from the image\n", "the task sees the whole image")
-                    check_clean(c)
-                    c.accepted("DELETE", "/v2/apps/app")
-                    c.wait_gone("app")
-                    wait(lambda: not mounts_below(c.dir), "nothing is mounted")
-            finally:
-                os.environ["PATH"] = path
-                for name in program, "held", "go":
-                    pathlib.Path(folder, name).unlink(missing_ok=True)
-
-
 def image_gc_removes_only_unused_images_that_are_not_excluded():
     """With a headroom of 1, the disk never has enough free space."""
     gc = json.dumps({"image_disk_headroom": 1, "image_disk_watch_interval": {"nanoseconds": 100_000_000},
@@ -315,11 +283,11 @@ def a_pull_onto_a_full_disk_fails_with_the_reason():
 
 
 if __name__ == "__main__":
-    missing = [program for program in ("docker-registry", "skopeo", "umoci", "busybox", "zstd", "gpg") if not shutil.which(program)]
+    missing = [program for program in ("docker-registry", "skopeo", "busybox", "zstd", "gpg") if not shutil.which(program)]
     if missing or os.geteuid() != 0:
         print("missing:", *missing, "" if os.geteuid() == 0 else "root")
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(an_image_comes_from_an_open_registry, a_registry_with_a_password_gets_the_credentials_of_the_app, images_can_be_files_of_a_folder,
                  a_host_tells_what_an_image_declares, a_registry_with_tokens_counts_one_pull, the_hosts_rules_about_signatures_apply,
-                 an_image_cannot_reach_out_of_its_directory, an_agent_that_is_killed_during_a_pull_repeats_the_pull, image_gc_removes_only_unused_images_that_are_not_excluded,
+                 an_image_cannot_reach_out_of_its_directory, image_gc_removes_only_unused_images_that_are_not_excluded,
                  operators_can_remove_images, a_pull_onto_a_full_disk_fails_with_the_reason)

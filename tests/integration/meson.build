@@ -144,6 +144,8 @@ scripts = [
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
     ['hung_disk', 900, 'root zookeeper'],
+    ['image_archives', 900, 'root debian_13'],
+    ['image_downloads', 300, 'root debian_13'],
     ['image_layers', 300, 'root'],
     ['image_store', 300, 'root'],
     ['installed_engines', 300, ''],

@@ -118,6 +118,6 @@ def an_old_app_is_confined_at_its_next_change():
 
 if __name__ == "__main__":
     if not has_tools():
-        print("skipped: the packages skopeo and umoci are not installed")
+        print("skipped: the package skopeo is not installed")
         sys.exit(1 if "skopeo" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(apps_pods_and_jobs_are_confined, an_old_kernel_refuses_confined_tasks, an_old_app_is_confined_at_its_next_change)

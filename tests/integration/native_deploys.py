@@ -142,8 +142,8 @@ def a_mixed_cluster_gets_the_image_of_a_shared_engine():
 
 
 if __name__ == "__main__":
-    if not (shutil.which("skopeo") and shutil.which("umoci") and shutil.which("docker-registry")):
-        print("missing: skopeo, umoci or docker-registry")
+    if not (shutil.which("skopeo") and shutil.which("docker-registry")):
+        print("missing: skopeo or docker-registry")
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     os.environ.update(MUSTER_IMAGES_DISK_RESERVE="1MB", DOCKER_BUILDKIT="0")
     cluster.main(*cluster.if_docker(a_native_host_gets_built_and_local_images), *cluster.if_docker(a_running_release_depends_on_no_credentials),

@@ -194,12 +194,12 @@ def a_missing_image_is_named():
 
 def has_tools():
     """Agents pull and unpack images with these programs."""
-    return bool(shutil.which("skopeo") and shutil.which("umoci"))
+    return bool(shutil.which("skopeo"))
 
 
 if __name__ == "__main__":
     if not has_tools():
-        print("skipped: the packages skopeo and umoci are not installed")
+        print("skipped: the package skopeo is not installed")
         sys.exit(1 if "skopeo" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     main(an_app_runs_with_the_files_and_settings_of_its_image, each_container_has_its_own_layer, a_killed_supervisor_leaves_nothing_behind, containers_of_a_pod_share_memory,
          a_missing_image_is_named)

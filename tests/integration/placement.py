@@ -1,6 +1,7 @@
 """Where apps start and in which role, and what they say while they wait."""
 import http.server
 import json
+import pathlib
 import socketserver
 import threading
 
@@ -41,16 +42,16 @@ def apps_wait_for_a_host_that_can_run_them():
     tools = c.dir / "bin"
     tools.mkdir()
     c.processes[0].args += [f"--docker_socket={c.dir}/engine", f"--docker_registry={c.dir}"]
-    c.processes[0].prefix = ["env", f"PATH={tools}"]
+    (tools / "muster-container").symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "muster-container")
+    c.processes[0].args += [f"--launcher_dir={tools}"]
     with c:
         c.accepted("POST", "/v2/apps", {"id": "plain", **SLEEP})
         plain = c.wait_running("plain", 1)
-        for name, kind, words in ("docker", "DOCKER", "Docker engine does not respond"), ("native", "MESOS", "skopeo and umoci"):
+        for name, kind, words in ("docker", "DOCKER", "Docker engine does not respond"), ("native", "MESOS", "native images"):
             c.accepted("POST", "/v2/apps", {"id": name, **SLEEP, "backoffSeconds": 300, "container": {"type": kind, "docker": {"image": "some"}}})
             wait_reason(c, f"/{name}", words)
             check("lastTaskFailure" not in c.app(name), "no launch was tried", c.app(name))
-        for tool in "skopeo", "umoci":
-            (tools / tool).symlink_to("/bin/false")
+        (tools / "muster-image").symlink_to("/bin/false")
         with socketserver.ThreadingUnixStreamServer(f"{c.dir}/engine", Engine) as engine:
             threading.Thread(target=engine.serve_forever, args=[0.02], daemon=True).start()
             for name in "docker", "native":

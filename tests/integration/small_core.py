@@ -265,7 +265,7 @@ def the_minimal_build_runs_the_story_of_2014():
         built = {path.stem for path in build.glob("plugins/*.so")}
         check(built == MINIMAL, "the plugins of the small system are built", built ^ MINIMAL)
         helpers = {path.name for path in build.glob("muster-*") if path.is_file()}
-        check(helpers == {"muster-container", "muster-fetcher"}, "only their helper programs are built", helpers)
+        check(helpers == {"muster-container", "muster-fetcher", "muster-image"}, "only their helper programs are built", helpers)
         folder = story.LOGS = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="muster-minimal-")))
         story.ENVIRONMENT.update(PATH=f"{build}:{story.ENVIRONMENT['PATH']}", MUSTER_URL="http://127.0.0.1:8080")
         run_story(folder, stack)

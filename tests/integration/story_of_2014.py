@@ -209,7 +209,7 @@ def the_package_has_all_parts_and_names_their_libraries():
     listed = {line.split()[0] for line in shell("muster --list_plugins").splitlines() if not line.startswith(" ")}
     check(plugins == listed, "the installed daemon loads every plugin", plugins ^ listed)
     files = shell("dpkg --listfiles muster")
-    for name in ("/usr/lib/muster/muster", "/usr/lib/muster/muster-fetcher", "/usr/lib/muster/muster-names", "/usr/lib/muster/muster-volume",
+    for name in ("/usr/lib/muster/muster", "/usr/lib/muster/muster-fetcher", "/usr/lib/muster/muster-image", "/usr/lib/muster/muster-names", "/usr/lib/muster/muster-volume",
                  "/muster/libmuster-mesos.so", "/muster/locked/framework.h", "/muster-locked.pc", "/bin/muster-contract",
                  "/muster-kit.pc", "/muster/libmuster-kit.a", "/muster-kit/kit/records.h",
                  "/examples/etcd/registry.c", "/examples/external-containerizer", "/docs/design/plugin-reference.md"):

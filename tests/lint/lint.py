@@ -48,7 +48,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
-             "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
+             "archive.h", "archive_entry.h", "isa-l/igzip_lib.h", "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
 # For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/, cli/modes/ or lib/ with its
@@ -124,7 +124,8 @@ ARROWS = {
     "plugins/election/zk": "kit peers zk",
     "plugins/registry/zk": "kit zk",
     "plugins/registry/replicated_log": "kit peers zk uv.h",
-    "plugins/containerizer/mesos": "kit apps containers credentials services/traffic views uv.h seccomp.h",
+    "plugins/containerizer/mesos": "base kit apps containers credentials services/traffic views uv.h seccomp.h "
+                                   "system curl/ openssl/ archive.h archive_entry.h isa-l/igzip_lib.h",  # this line is for muster-image
     "plugins/containerizer/docker": "kit apps containers views uv.h",
     "plugins/containerizer/external": "kit containers uv.h",
     "plugins/extension/fetcher/program": "base kit system curl/",  # a program, and no plugin
@@ -229,7 +230,7 @@ MAY_MATCH_WORDS = {
     "plugins/containerizer/docker/images/pulls.c": "Docker's progress of a pull",
     "plugins/containerizer/docker/output/logs.c": "Docker's errors",
     "plugins/extension/fetcher/program/unpack.c": "the errors of tar, gzip and unzip",
-    "plugins/containerizer/mesos/images/pull.c": "skopeo's errors",
+    "plugins/containerizer/mesos/images/skopeo.c": "skopeo's errors",
     "plugins/framework/apps/machine/link.c": "Mesos' 'has been removed', which Muster's masters repeat",
     "plugins/framework/apps/machine/scheduler.c": "Mesos' 'marked gone', which Muster's masters repeat",
     "plugins/framework/jobs/machine/link.c": "Mesos' 'has been removed', which Muster's masters repeat",

@@ -27,9 +27,9 @@ from cluster import Failed, check, wait  # noqa: E402
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "muster-hosts")
 PACKAGES = """systemd systemd-sysv dbus ifupdown iproute2 procps curl ca-certificates
-    libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libsqlite3-0 libwslay1 libcmocka0 haproxy nftables tzdata
+    libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libsqlite3-0 libwslay1 libarchive13 libisal2 libcmocka0 haproxy nftables tzdata
     wireguard-tools wireguard-go zookeeper docker.io containernetworking-plugins ufw python3 redis-server busybox-static
-    keepalived restic rsync lego openssh-client skopeo umoci""".split()
+    keepalived restic rsync lego openssh-client skopeo""".split()
 # Each release's suite, and the parts of PACKAGES that it has in packages of their own.
 RELEASES = {"12": ("bookworm", []), "13": ("trixie", ["docker-cli", "docker-buildx"])}
 # A package that is built on Debian 13 cannot be installed on Debian 12.

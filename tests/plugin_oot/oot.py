@@ -58,7 +58,7 @@ def shell(command, folder, env):
 def install(dest):
     """Return the environment of a user who has installed Muster below dest."""
     run([*MESON, "install", "--no-rebuild", "-C", BUILD, "--destdir", str(dest)])
-    for name in ("bin/muster", "muster-address", "muster-alert", "muster-certificate", "muster-container", "muster-fetcher", "muster-volume", "muster.8", "muster/plugin.h"):
+    for name in ("bin/muster", "muster-address", "muster-alert", "muster-certificate", "muster-container", "muster-fetcher", "muster-image", "muster-volume", "muster.8", "muster/plugin.h"):
         find(dest, name)
     expect(not list(dest.rglob("*_skeleton.so")), "no skeleton is installed as a plugin", "")
     expect(find(dest, "libmuster-locked.a").read_bytes().startswith(b"!<arch>"), "the archive contains its objects", "")

@@ -33,6 +33,7 @@ struct plug_repository {
     char *url, *range;
     enum request_step step;
     unsigned redirects;
+    int status; /* for on_data */
     struct mu_http_call *call;
     plug_repository_cb cb;
     void *arg;
@@ -127,6 +128,25 @@ static bool send_step(struct plug_repository *r, struct mu_http_ask ask)
     return r->host->http_request(r->host, &ask, &r->call, &err) == 0;
 }
 
+static void on_repository_headers(void *arg,
+                                  int status,
+                                  const struct mu_http_header *headers,
+                                  size_t header_count)
+{
+    struct plug_repository *r = arg;
+    (void)headers;
+    (void)header_count;
+    r->status = status;
+}
+
+static void on_repository_data(void *arg, const char *data, size_t len)
+{
+    struct plug_repository *r = arg;
+    if (r->status / 100 == 2 && !r->is_aborted) {
+        r->ask.on_data(r->arg, r->status, data, len);
+    }
+}
+
 static bool send_request(struct plug_repository *r, enum request_step step)
 {
     struct mu_http_header headers[3] = {{"Accept", MANIFEST_TYPES}};
@@ -139,11 +159,16 @@ static bool send_request(struct plug_repository *r, enum request_step step)
         headers[count++] = (struct mu_http_header){"Range", r->range};
     }
     r->step = step;
-    return send_step(r, (struct mu_http_ask){.method = r->ask.method,
-                                             .url = r->url,
-                                             .headers = headers,
-                                             .header_count = count,
-                                             .max_body = r->ask.max_body});
+    struct mu_http_ask ask = {.method = r->ask.method,
+                              .url = r->url,
+                              .headers = headers,
+                              .header_count = count,
+                              .max_body = r->ask.max_body};
+    if (r->ask.on_data != NULL) {
+        ask.on_headers = on_repository_headers;
+        ask.on_data = on_repository_data;
+    }
+    return send_step(r, ask);
 }
 
 /* Registries redirect downloads to their object storage. MU_HTTP_FOLLOW would leave TLS,

@@ -30,6 +30,8 @@ struct plug_repository_ask {
     const char *range; /* "bytes=0-9"; NULL: all */
     size_t max_body;
     uint64_t timeout_ms; /* for each exchange */
+    /* Gets the body of a response with the status 2xx in pieces. NULL: collect it. */
+    void (*on_data)(void *arg, int status, const char *data, size_t len);
 };
 /* The status is 401 also if the token server has refused the credentials. */
 typedef void (*plug_repository_cb)(void *arg, const struct mu_http_answer *answer);

@@ -417,7 +417,7 @@ static uint32_t containerizer_kinds(void *instance)
     uint64_t now_ms = n->host->now_ms(n->host);
     /* An operator can install the programs while the agent runs. */
     if (n->has_namespaces && now_ms >= n->look_for_tools_ms) {
-        n->has_image_tools = nat_tool_exists(n, "skopeo") && nat_tool_exists(n, "umoci");
+        n->has_image_tools = nat_tool_exists(n, n->image_program);
         n->can_confine =
             n->confinement != NULL && nat_confinement_obstacle(n->confinement) == NULL;
         n->look_for_tools_ms = now_ms + 2000;

@@ -48,7 +48,9 @@ struct nat_instance {
     void *events_arg;
 
     char helper[PATH_MAX];
-    char *root; /* <work_dir>/containers; NULL: not known yet */
+    char image_program[PATH_MAX]; /* muster-image, beside the helper */
+    const char *etc_dir; /* has the host's rules for registries; a test changes it */
+    char *root;          /* <work_dir>/containers; NULL: not known yet */
     /* True if the agent has no work_dir. In that case, containers end with the agent. */
     bool is_ephemeral;
     bool has_namespaces;

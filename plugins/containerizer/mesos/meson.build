@@ -2,7 +2,7 @@
 # statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
 muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/devices.c', 'helper/engine_test.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inherited.c', 'helper/init.c', 'helper/inside.c', 'helper/main.c',
     'helper/mounts.c', 'helper/namespaces.c', 'helper/network.c', 'helper/new_network.c', 'helper/nursery.c',
-    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/seed.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/unpack.c', 'helper/volumes.c', 'helper/wire.c')
+    'helper/outputs.c', 'helper/overlay.c', 'helper/procs.c', 'helper/resolv_conf.c', 'helper/root.c', 'helper/seed.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/stopping.c', 'helper/supervise.c', 'helper/task.c', 'helper/terminal.c', 'helper/volumes.c', 'helper/wire.c')
 foreach list : is_batched ? ['muster_container_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
@@ -12,6 +12,14 @@ static_link = cc.get_define('__PIE__') != '' ? '-static-pie' : '-static'
 if not sanitizing and cc.links('int main(void) { return 0; }', args: static_link, name: 'static linking')
     muster_container_link_args = [static_link]
 endif
+
+# The program muster-image, which the top-level meson.build builds too. With -I, our spawn.h would hide that of the C library.
+native_source_dir = meson.current_source_dir()
+image_decoder_sources = files('images/program/codec_refusal.c', 'images/program/tar_stream.c')
+muster_image_sources = files('helper/inside.c', 'rootfs/merged.c')
+foreach name : ['describe', 'extract', 'feed', 'http', 'jail', 'main', 'marks', 'sha256', 'source', 'tree', 'unpack']
+    muster_image_sources += files('images/program' / name + '.c')
+endforeach
 
 # Code that both the plugin and muster-container need: frames, the state directory, /proc.
 native_shared_sources = files('helper/fault.c', 'helper/inside.c', 'helper/new_network.c', 'helper/procs.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/wire.c')
@@ -56,6 +64,7 @@ native_sources = native_shared_sources + files(
     'images/name.c',
     'images/pull.c',
     'images/shelf.c',
+    'images/skopeo.c',
     'images/stock.c',
     'images/store.c',
     'link.c',

@@ -22,6 +22,7 @@
 #include "images/ahead.h"
 #include "images/facts.h"
 #include "images/images.h"
+#include "images/program_calls.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "kit/program_call.h"
@@ -76,6 +77,9 @@ static bool is_executable(const char *path)
 static bool try_helper(struct nat_instance *n, const char *dir)
 {
     int len = snprintf(n->helper, sizeof(n->helper), "%s/%s", dir, HELPER);
+    /* This name is shorter, so it fits if the helper's does. */
+    (void)snprintf(n->image_program, sizeof(n->image_program), "%s/" NAT_IMAGE_PROGRAM,
+                   dir);
     return len > 0 && (size_t)len < sizeof(n->helper) && is_executable(n->helper);
 }
 
@@ -179,6 +183,7 @@ static int create(const struct mu_host *host,
     n->loop = host->loop(host);
     /* start() reads the flags about cgroups. */
     n->values = values;
+    n->etc_dir = "/etc";
     int rc = find_helper(n, mu_flags_string(values, "launcher_dir"), err);
     if (rc == 0) {
         rc = choose_isolation(n, values, err);

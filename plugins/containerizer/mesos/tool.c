@@ -346,8 +346,6 @@ bool nat_tool_written(const struct nat_tool *t, uint64_t *out_bytes)
 
 /* skopeo writes: time="2026-01-01T00:00:00Z" level=fatal msg="the \"reason\"" */
 static const char skopeo_message[] = " msg=\"";
-/* umoci writes: "   ⨯ the reason" */
-static const char umoci_mark[] = "\xe2\xa8\xaf ";
 
 /* Find the last line that is not blank. */
 static const char *last_line(const char *text, size_t *out_len)
@@ -370,12 +368,9 @@ void nat_tool_reason(const char *output, char *out, size_t size)
     const char *line = last_line(output, &len);
     const char *end = line + len;
     const char *message = memmem(line, len, skopeo_message, sizeof(skopeo_message) - 1);
-    const char *mark = memmem(line, len, umoci_mark, sizeof(umoci_mark) - 1);
     if (message != NULL) {
         line = message + sizeof(skopeo_message) - 1;
         end -= end > line && end[-1] == '"' ? 1 : 0;
-    } else if (mark != NULL) {
-        line = mark + sizeof(umoci_mark) - 1;
     }
     size_t used = 0;
     for (; line < end && used + 1 < size; line++) {

@@ -1,4 +1,4 @@
-/* Runs a program on the host for the plugin: skopeo, umoci and rm for the store of
+/* Runs a program on the host for the plugin: muster-image, skopeo and rm for the store of
  * images, and the plugins of container networks.
  *
  * The program is a child of muster-container (helper/exec.c). When the agent closes the
@@ -52,7 +52,7 @@ void nat_tool_kill(struct nat_tool *t);
  * the kernel does not report this number. */
 bool nat_tool_written(const struct nat_tool *t, uint64_t *out_bytes);
 
-/* Finds the reason of a failure in the output of skopeo, umoci and other programs. Does
+/* Finds the reason of a failure in the output of skopeo and other programs. Does
  * no I/O. */
 
 /* Copy the last non-empty line of the output to `out`, without the prefix that the

@@ -221,8 +221,12 @@ static bool ask_registry(struct img_download *d,
                          const char *range)
 {
     mu_auto_free char *path = plug_format("%s/" IMG_SHA "%s", kind, hex);
-    const struct plug_repository_ask ask = {
-        "GET", path, range, range != NULL ? RANGE_BYTES : IMG_MANIFEST_MAX, RANGE_MS};
+    const struct plug_repository_ask ask = {.method = "GET",
+                                            .path = path,
+                                            .range = range,
+                                            .max_body = range != NULL ? RANGE_BYTES
+                                                                      : IMG_MANIFEST_MAX,
+                                            .timeout_ms = RANGE_MS};
     d->step = next;
     return plug_repository_ask(d->origin.repository, &ask, on_registry_answer, d);
 }

@@ -1,4 +1,4 @@
-/* Small parts of the store of images: names, the image's configuration, error messages
+/* Small parts of the store of images: names, the host's rules, error messages
  * of tools such as skopeo, the choice of the image to remove, and reading a file. */
 #include <ftw.h>
 #include <setjmp.h>
@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <cmocka.h>
 
@@ -16,6 +17,7 @@
 #include "images/layout.h"
 #include "images/name.h"
 #include "images/shelf.h"
+#include "images/skopeo.h"
 #include "images/stock.h"
 #include "tool.h"
 
@@ -124,73 +126,6 @@ static void a_registry_is_a_url_or_a_folder(void **state)
     nat_registry_release(&r);
 }
 
-/* ---- the image's JSON ---- */
-
-static void command_environment_and_user_are_decoded_from_the_image_config(void **state)
-{
-    static const char text[] =
-        "{\"config\":{\"Entrypoint\":[\"/a\",\"b\"],\"Cmd\":[\"c\"],\"Env\":[\"A=1=2\","
-        "\"NOTHING\",\"=x\",\"A=3\"],\"WorkingDir\":\"/w\",\"User\":\"1:2\"}}";
-    struct nat_image_config c;
-    struct mu_error err;
-    (void)state;
-    assert_int_equal(nat_decode_config(text, strlen(text), &c, &err), 0);
-    assert_int_equal(c.entrypoint.count, 2);
-    assert_string_equal(c.entrypoint.v[1], "b");
-    assert_string_equal(c.cmd.v[0], "c");
-    assert_int_equal(c.env.count, 1);
-    assert_string_equal(mu_pairs_get(&c.env, "A"), "3");
-    assert_string_equal(c.workdir, "/w");
-    assert_string_equal(c.user, "1:2");
-    nat_image_config_release(&c);
-}
-
-static void an_image_may_have_no_defaults(void **state)
-{
-    static const char *const empty[] = {
-        "{}",
-        "{\"config\":null}",
-        ("{\"config\":{\"Entrypoint\":null,\"Cmd\":null,\"Env\":null,\"WorkingDir\":\"\","
-         "\"User\":\"\"}}"),
-    };
-    (void)state;
-    for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++) {
-        struct nat_image_config c;
-        assert_int_equal(nat_decode_config(empty[i], strlen(empty[i]), &c, NULL), 0);
-        assert_int_equal(c.entrypoint.count + c.cmd.count + c.env.count, 0);
-        assert_null(c.workdir);
-        assert_null(c.user);
-        nat_image_config_release(&c);
-    }
-}
-
-static void damaged_json_is_refused(void **state)
-{
-    static const char *const configs[] = {"", "{", "{\"config\":{\"Cmd\":\"sh\"}}",
-                                          "{\"config\":{\"Cmd\":[\"sh\",1]}}",
-                                          "{\"config\":{\"Env\":[null]}}"};
-    static const char *const indexes[] = {"",
-                                          "[]",
-                                          "{}",
-                                          "{\"manifests\":[]}",
-                                          "{\"manifests\":[{\"digest\":\"../../x\"}]}",
-                                          "{\"manifests\":[{\"digest\":\"" DIGEST
-                                          "/..\"}]}"};
-    (void)state;
-    for (size_t i = 0; i < sizeof(configs) / sizeof(configs[0]); i++) {
-        struct nat_image_config c;
-        assert_true(nat_decode_config(configs[i], strlen(configs[i]), &c, NULL) < 0);
-    }
-    char digest[NAT_DIGEST_SIZE];
-    for (size_t i = 0; i < sizeof(indexes) / sizeof(indexes[0]); i++) {
-        assert_true(nat_decode_index(indexes[i], strlen(indexes[i]), digest, NULL) < 0);
-    }
-    static const char good[] = "{\"config\":{\"digest\":\"" DIGEST "\"}}";
-    struct mu_strings blobs = {0};
-    assert_int_equal(nat_decode_manifest(good, strlen(good), digest, &blobs, NULL), 0);
-    assert_string_equal(digest, D64);
-}
-
 /* ---- messages ---- */
 
 static void a_tools_error_is_its_last_output_line_without_the_log_prefix(void **state)
@@ -203,8 +138,6 @@ static void a_tools_error_is_its_last_output_line_without_the_log_prefix(void **
         {"rm: cannot remove 'a'\n", "rm: cannot remove 'a'"},
         {"Copying\ntime=\"2026-01-01T00:00:00Z\" level=fatal msg=\"no \\\"a\\\" here\"\n",
          "no \"a\" here"},
-        {"   \xe2\x80\xa2 unpacking\n   \xe2\xa8\xaf create rootfs: no space\n\n",
-         "create rootfs: no space"},
         {"a\tb\x1b[1m", "a b [1m"},
         {"twelve bytes are too long for the buffer of this test, and \xc3\xa4",
          "twelve bytes are too long for the buffer of this test, and "},
@@ -288,10 +221,10 @@ put_file(const char *dir, const char *prefix, const char *name, const char *text
 }
 
 static void
-put_blob(const char *dir, const char *text, bool is_honest, struct nat_blob *out)
+put_blob(const char *dir, const char *text, bool is_honest, char out[NAT_DIGEST_SIZE])
 {
-    nat_digest_of(text, is_honest ? strlen(text) : 1, out->digest);
-    put_file(dir, "blobs/sha256/", out->digest, text);
+    nat_digest_of(text, is_honest ? strlen(text) : 1, out);
+    put_file(dir, "blobs/sha256/", out, text);
 }
 
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
@@ -316,13 +249,13 @@ static void a_blob_that_does_not_match_its_digest_is_refused(void **state)
         char dir[] = "/tmp/muster-layout-XXXXXX";
         assert_non_null(mkdtemp(dir));
         assert_int_equal(nat_layout_create(dir, &none, NULL), 0);
-        struct nat_blob config = {.type = NAT_BLOB_CONFIG};
-        struct nat_blob manifest = {.type = NAT_BLOB_MANIFEST};
-        mu_auto_free char *config_text = nat_encode_config(&none);
-        put_blob(dir, config_text, cases[i].is_config_honest, &config);
-        mu_auto_free char *manifest_text = nat_encode_manifest(&config, NULL, 0);
-        put_blob(dir, manifest_text, cases[i].is_manifest_honest, &manifest);
-        mu_auto_free char *index = nat_encode_index(&manifest);
+        char digest[NAT_DIGEST_SIZE];
+        put_blob(dir, "{}", cases[i].is_config_honest, digest);
+        mu_auto_free char *manifest =
+            mu_xasprintf("{\"config\":{\"digest\":\"sha256:%s\"},\"layers\":[]}", digest);
+        put_blob(dir, manifest, cases[i].is_manifest_honest, digest);
+        mu_auto_free char *index =
+            mu_xasprintf("{\"manifests\":[{\"digest\":\"sha256:%s\"}]}", digest);
         put_file(dir, "", "index.json", index);
 
         struct nat_layout_image image = {0};
@@ -333,19 +266,74 @@ static void a_blob_that_does_not_match_its_digest_is_refused(void **state)
     }
 }
 
+/* ---- the host's rules ---- */
+
+#define ANYTHING "[{\"type\":\"insecureAcceptAnything\"}]"
+
+static void no_rule_of_the_host_is_overlooked(void **state)
+{
+    static const struct {
+        const char *path, *text;
+        bool may_redirect, has_any;
+    } cases[] = {
+        {"containers/policy.json", "{\"default\":" ANYTHING "}", false, false},
+        {"containers/policy.json",
+         "{\"default\":" ANYTHING ",\"transports\":{\"docker-daemon\":{}}}", false,
+         false},
+        {"containers/policy.json",
+         "{\"default\":" ANYTHING ",\"transports\":{\"docker\":{}}}", false, true},
+        {"containers/policy.json", "{\"default\":" ANYTHING ",\"Transports\":{}}", false,
+         true},
+        {"containers/policy.json", "{\"default\":[],\"default\":" ANYTHING "}", false,
+         true},
+        {"containers/policy.json", "{\"default\":[{\"type\":\"reject\"}]}", false, true},
+        {"containers/policy.json", "", false, true},
+        {"containers/registries.conf", "# [[registry]]\n# location = 'reg.test'\n", false,
+         false},
+        {"containers/registries.conf", "unqualified-search-registries = ['reg.test']\n",
+         false, false},
+        {"containers/registries.conf", "[[registry]]\nlocation = 'other.test'\n", false,
+         false},
+        {"containers/registries.conf", "[[registry]]\nlocation = 'reg.test'\n", true,
+         true},
+        {"containers/registries.conf", "[registries.block]\nregistries = ['reg.test']\n",
+         true, true},
+        {"containers/registries.conf.d/a.conf",
+         " [[ \"registry\" ]]\r\nprefix = '*.test'\r\n", true, true},
+        {"containers/certs.d/reg.test:5000/ca.crt", "", false, true},
+        {"docker/certs.d/reg.test:5000/ca.crt", "", false, true},
+        {"docker/certs.d/other.test/ca.crt", "", false, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char dir[] = "/tmp/muster-rules-XXXXXX";
+        assert_non_null(mkdtemp(dir));
+        mu_auto_free char *etc = mu_xasprintf("%s/layout", dir);
+        mu_auto_free char *path = mu_xasprintf("%s/%s", etc, cases[i].path);
+        for (char *at = path + strlen(dir); (at = strchr(at + 1, '/')) != NULL;) {
+            *at = '\0';
+            assert_int_equal(mkdir(path, 0700), 0);
+            *at = '/';
+        }
+        put_file(dir, "", cases[i].path, cases[i].text);
+        struct nat_host_rules rules = nat_skopeo_find_rules(etc, "reg.test:5000/a/b");
+        assert_int_equal(nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+        assert_int_equal(rules.may_redirect, cases[i].may_redirect);
+        assert_int_equal(rules.has_any, cases[i].has_any);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_means_the_same_image_as_in_docker),
         cmocka_unit_test(an_invalid_image_name_is_refused_and_quoted_in_the_error),
         cmocka_unit_test(a_registry_is_a_url_or_a_folder),
-        cmocka_unit_test(command_environment_and_user_are_decoded_from_the_image_config),
-        cmocka_unit_test(an_image_may_have_no_defaults),
-        cmocka_unit_test(damaged_json_is_refused),
         cmocka_unit_test(a_tools_error_is_its_last_output_line_without_the_log_prefix),
         cmocka_unit_test(the_oldest_unused_image_is_removed_first),
         cmocka_unit_test(a_directory_is_refused_as_not_a_regular_file),
         cmocka_unit_test(a_blob_that_does_not_match_its_digest_is_refused),
+        cmocka_unit_test(no_rule_of_the_host_is_overlooked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* The store of images with a real loop and real directories. Small scripts stand in for
- * skopeo and umoci. The scripts record each call in the file `log`. A file `fail.STEP` or
- * `hang.STEP` in their directory makes that step fail or hang. */
+ * muster-image and skopeo. The scripts record each call in the file `log`. A file
+ * `fail.STEP` or `hang.STEP` in their directory makes that step fail or hang. */
 #include "kit.h"
 
 #include <errno.h>
@@ -39,14 +39,18 @@ static const char common[] =
     "  if [ -e \"$dir/fail.$1\" ]; then cat \"$dir/fail.$1\" >&2; exit 1; fi\n"
     "  if [ -e \"$dir/hang.$1\" ]; then sleep 1000 & echo $! >\"$dir/pid\"; wait; fi\n"
     "}\n";
-static const char skopeo[] =
-    "for last; do :; done\n"
+/* It has the same steps under both names, but only skopeo copies the archive. */
+static const char program[] =
     "case \"$*\" in\n"
-    "*inspect*)\n"
+    "unpack*)\n"
+    "  step unpack\n"
+    "  mkdir $3\n"
+    "  echo hello >$3/file;;\n"
+    "resolve*|*inspect*)\n"
     "  cat auth.json >>\"$dir/logins\"; echo >>\"$dir/logins\"\n"
     "  step inspect\n"
     "  echo sha256:" A16 A16 A16 A16 ";;\n"
-    "*copy*)\n"
+    "describe*|*copy*)\n"
     "  step copy\n"
     "  mkdir -p layout/blobs/sha256\n"
     "  echo '{\"manifests\":[{\"digest\":\"sha256:" MANIFEST "\"}]}' "
@@ -57,13 +61,9 @@ static const char skopeo[] =
     "  echo '{\"config\":{\"Cmd\":[\"sh\"],\"User\":\"u\"},"
     "\"rootfs\":{\"diff_ids\":[\"sha256:" ARCHIVE "\"]}}' >layout/blobs/sha256/" CONFIG
     "\n"
-    "  [ -e layout/blobs/sha256/" ARCHIVE " ] || echo tar >layout/blobs/sha256/" ARCHIVE
-    ";;\n"
+    "  archive=layout/blobs/sha256/" ARCHIVE "\n"
+    "  [ $1 = describe ] || [ -e $archive ] || echo tar >$archive;;\n"
     "esac\n";
-static const char umoci[] = "step unpack\n"
-                            "for last; do :; done\n"
-                            "mkdir -p $last\n"
-                            "echo hello >$last/file\n";
 
 struct fixture {
     struct kit *k;
@@ -134,7 +134,10 @@ static const char *take_log(const struct fixture *x)
 static void begin(struct fixture *x)
 {
     x->k = kit_open("posix", x->work_dir, NULL);
-    x->s = ((struct nat_instance *)x->k->instance)->images;
+    struct nat_instance *n = x->k->instance;
+    x->s = n->images;
+    n->etc_dir = x->bin;
+    (void)snprintf(n->image_program, sizeof(n->image_program), "%s/muster-image", x->bin);
 }
 
 static void recover(struct fixture *x)
@@ -151,8 +154,8 @@ static int setup(void **state)
     x->work_dir = mu_xasprintf("%s/work", dir);
     assert_int_equal(mkdir(x->bin, 0755), 0);
     assert_int_equal(mkdir(x->work_dir, 0755), 0);
-    write_text(x, "skopeo", common, skopeo);
-    write_text(x, "umoci", common, umoci);
+    write_text(x, "skopeo", common, program);
+    write_text(x, "muster-image", common, program);
     mu_auto_free char *path = mu_xasprintf("%s:/usr/bin:/bin", x->bin);
     assert_int_equal(setenv("PATH", path, 1), 0);
     begin(x);
@@ -276,6 +279,15 @@ static void wait_for_hang(struct fixture *x)
     }
 }
 
+/* With such a file, each pull needs skopeo. */
+static void add_policy(const struct fixture *x)
+{
+    mu_auto_free char *dir = path_of(x, "containers");
+    assert_int_equal(mkdir(dir, 0755), 0);
+    write_text(x, "containers/policy.json", "{\"default\":[{\"type\":\"signedBy\"}]}",
+               "");
+}
+
 /* ---- tests ---- */
 
 static void an_image_is_pulled_once_and_shared(void **state)
@@ -361,11 +373,11 @@ static void a_failed_pull_is_reported_to_all_waiting_containers(void **state)
     get_now(x, "c1", &a);
 }
 
-static void the_error_names_skopeo_if_it_is_not_installed(void **state)
+static void only_a_host_with_rules_needs_skopeo(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
-    remove_text(x, "umoci");
+    add_policy(x);
     /* The agent's own PATH may contain the real programs. */
     struct nat_instance *n = x->k->instance;
     free(n->path);
@@ -378,6 +390,10 @@ static void the_error_names_skopeo_if_it_is_not_installed(void **state)
     assert_string_equal(a.text, "image 'busybox:latest' cannot be pulled: the program "
                                 "'skopeo' is missing on the agent's host: install the "
                                 "package 'skopeo'");
+    remove_text(x, "containers/policy.json");
+    free(n->path);
+    n->path = mu_xstrdup("/usr/bin:/bin");
+    get_now(x, "c1", &a);
 }
 
 static void a_bad_name_is_refused(void **state)
@@ -581,12 +597,15 @@ static void a_repair_keeps_the_files_that_a_container_uses(void **state)
     }
 }
 
-/* The first copy skips the archive, because the image still lists it. */
 static void a_deleted_layer_is_pulled_again(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
     get_now(x, "c1", &a);
+    test_remove_tree(a.rootfs);
+    assert_repaired_by(x, "inspect copy unpack ");
+    /* skopeo's first copy skips the archive, because the image still lists it. */
+    add_policy(x);
     test_remove_tree(a.rootfs);
     assert_repaired_by(x, "inspect copy copy unpack ");
 }
@@ -638,7 +657,7 @@ static void after_a_restart_containers_keep_their_images(void **state)
     assert_false(exists(a.rootfs));
 }
 
-/* The agent stops while skopeo or umoci runs. The next agent must not find an incomplete
+/* The agent stops while a program runs. The next agent must not find an incomplete
  * image. */
 static void a_stop_in_each_step_leaves_nothing_behind(void **state)
 {
@@ -695,7 +714,7 @@ int main(void)
         TEST(a_forced_pull_checks_the_digest_and_does_not_copy_an_unchanged_image),
         TEST(containers_with_different_credentials_do_not_share_a_pull),
         TEST(a_failed_pull_is_reported_to_all_waiting_containers),
-        TEST(the_error_names_skopeo_if_it_is_not_installed),
+        TEST(only_a_host_with_rules_needs_skopeo),
         TEST(a_bad_name_is_refused),
         TEST(a_pull_stops_when_all_waiting_containers_have_cancelled),
         TEST(a_running_pull_is_not_mistaken_for_a_stalled_pull),

@@ -9,7 +9,7 @@
  *   program  is in the container's namespaces and cgroups.
  *
  * If the container has no PID namespace, outer and inner are the same process. They are
- * also one process for a program on the host, such as skopeo, which pulls images. The
+ * also one process for a program on the host, such as muster-image, which pulls images. The
  * agent's connection ends when both outer and inner have exited. Outer and inner block
  * all signals, as a supervisor does, because a signal to the whole container is not meant
  * for them.

@@ -15,7 +15,6 @@
 #include "inherited.h"
 #include "nursery.h"
 #include "supervise.h"
-#include "unpack.h"
 #include "wire.h"
 
 #define PLUGIN_FD 0
@@ -57,9 +56,6 @@ int main(int argc, char **argv)
 {
     if (argc >= 4 && strcmp(argv[1], PLUG_ENGINE_TEST_MODE) == 0) {
         return nat_engine_test(argv[2], argv[3], argv[4]);
-    }
-    if (argc >= 3 && strcmp(argv[1], NAT_UNPACK_MODE) == 0) {
-        return nat_unpack(argv + 2);
     }
     struct stat st;
     /* A user who starts this program by hand has no socket on this descriptor. */

@@ -32,53 +32,54 @@ static int overlay_fault(const char *upper_dir, int err, struct nat_fault *fault
 /* After a crash of the host, the upper directory is of no use. So the option "volatile"
  * tells the kernel not to sync it. Kernels before 5.10 refuse that option, so try again
  * without it. Returns an errno value. */
-static int mount_layers(const int *fds, const struct nat_overlay *o)
+static int mount_layers(const int *fds, size_t count, unsigned long flags)
 {
     /* A path could contain a comma or a colon, which are separators in mount options. So
      * use paths relative to the working directory, and name the layers by descriptors. */
     char options[OPTIONS_SIZE];
     size_t len = (size_t)snprintf(options, sizeof(options),
-                                  "%supperdir=upper,workdir=work,lowerdir", o->options);
-    for (size_t i = o->layer_count; i-- > 0;) {
-        len +=
-            (size_t)snprintf(options + len, sizeof(options) - len, "%c/proc/self/fd/%d",
-                             i + 1 == o->layer_count ? '=' : ':', fds[i]);
+                                  "upperdir=upper,workdir=work,lowerdir");
+    for (size_t i = count; i-- > 0;) {
+        len += (size_t)snprintf(options + len, sizeof(options) - len,
+                                "%c/proc/self/fd/%d", i + 1 == count ? '=' : ':', fds[i]);
     }
     (void)snprintf(options + len, sizeof(options) - len, ",volatile"); /* fits */
-    if (mount("overlay", "root", "overlay", o->flags, options) == 0) {
+    if (mount("overlay", "root", "overlay", flags, options) == 0) {
         return 0;
     }
     options[len] = '\0';
-    return mount("overlay", "root", "overlay", o->flags, options) == 0 ? 0 : errno;
+    return mount("overlay", "root", "overlay", flags, options) == 0 ? 0 : errno;
 }
 
-int nat_overlay_mount(const struct nat_overlay *o, struct nat_fault *fault)
+/* Change to the state directory, and mount the overlay at "root" there. */
+static int
+mount_overlay(const struct nat_spec *spec, unsigned long flags, struct nat_fault *fault)
 {
     static const char *const names[] = {"upper", "work", "root"};
-    if (chdir(o->dir) < 0) {
-        return nat_fault_set(fault, errno, "enter '%s'", o->dir);
+    if (chdir(spec->state_dir) < 0) {
+        return nat_fault_set(fault, errno, "enter '%s'", spec->state_dir);
     }
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (mkdir(names[i], 0755) < 0 && errno != EEXIST) {
-            return nat_fault_set(fault, errno, "make '%s/%s'", o->dir, names[i]);
+            return nat_fault_set(fault, errno, "make '%s/%s'", spec->state_dir, names[i]);
         }
     }
     int fds[NAT_LAYERS_MAX];
     size_t count = 0;
     int rc = 0;
-    while (rc == 0 && count < o->layer_count) {
-        fds[count] = open(o->layers[count], O_PATH | O_DIRECTORY | O_CLOEXEC);
+    while (rc == 0 && count < spec->layer_count) {
+        fds[count] = open(spec->layers[count], O_PATH | O_DIRECTORY | O_CLOEXEC);
         if (fds[count] < 0) {
-            rc = nat_fault_set(fault, errno, "open the layer '%s'", o->layers[count]);
+            rc = nat_fault_set(fault, errno, "open the layer '%s'", spec->layers[count]);
         } else {
             count++;
         }
     }
-    int err = rc == 0 ? mount_layers(fds, o) : 0;
+    int err = rc == 0 ? mount_layers(fds, count, flags) : 0;
     while (count > 0) {
         close(fds[--count]);
     }
-    return err != 0 ? overlay_fault(o->dir, err, fault) : rc;
+    return err != 0 ? overlay_fault(spec->state_dir, err, fault) : rc;
 }
 
 int nat_overlay_make(const struct nat_spec *spec, struct nat_fault *fault)
@@ -88,12 +89,7 @@ int nat_overlay_make(const struct nat_spec *spec, struct nat_fault *fault)
     unsigned long flags =
         ((spec->flags & NAT_DOCKER) == 0 ? (unsigned long)MS_NODEV : 0ul) |
         ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
-    const struct nat_overlay overlay = {.dir = spec->state_dir,
-                                        .layers = spec->layers,
-                                        .layer_count = spec->layer_count,
-                                        .flags = flags,
-                                        .options = ""};
-    int rc = nat_overlay_mount(&overlay, fault);
+    int rc = mount_overlay(spec, flags, fault);
     int root = rc == 0 ? open("root", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
     if (rc == 0 && root < 0) {
         return nat_fault_set(fault, errno, "open '%s/root'", spec->state_dir);

@@ -7,17 +7,6 @@
 
 #include "spec.h"
 
-struct nat_overlay {
-    const char *dir;     /* gets the directories upper, work and root */
-    char *const *layers; /* the lowest first; from 1 to NAT_LAYERS_MAX */
-    size_t layer_count;
-    unsigned long flags; /* of mount(2) */
-    const char *options; /* a few more, each followed by a comma */
-};
-
-/* Change to o->dir, and mount the overlay at "root" there. */
-int nat_overlay_mount(const struct nat_overlay *o, struct nat_fault *fault);
-
 /* Mount a container's overlay at <state_dir>/root. Call it in a new mount namespace.
  * Returns a descriptor of that directory, or a negative code with *fault filled in. */
 int nat_overlay_make(const struct nat_spec *spec, struct nat_fault *fault);

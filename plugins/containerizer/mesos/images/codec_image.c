@@ -52,17 +52,15 @@ static int take_digest(const json_t *value,
     return 0;
 }
 
-/* Add the digests of a list to *out. Each item is a digest, or an object with one. */
+/* Add the digests of a list to *out. */
 static int take_digests(const json_t *list,
                         const char *what,
                         struct mu_strings *out,
                         struct mu_error *err)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *item = json_array_get(list, i);
         char digest[NAT_DIGEST_SIZE];
-        if (take_digest(json_is_object(item) ? json_object_get(item, "digest") : item,
-                        what, digest, err) < 0) {
+        if (take_digest(json_array_get(list, i), what, digest, err) < 0) {
             return MU_E_INVALID;
         }
         mu_strings_add(out, digest);
@@ -86,99 +84,16 @@ static char *dump_and_free(json_t *root)
     return text;
 }
 
-int nat_decode_index(const char *text,
-                     size_t len,
-                     char out[static NAT_DIGEST_SIZE],
-                     struct mu_error *err)
-{
-    static const char what[] = "the image's index";
-    json_auto_t *root = load(text, len, what, err);
-    const json_t *first = json_array_get(json_object_get(root, "manifests"), 0);
-    return root == NULL ? MU_E_INVALID
-                        : take_digest(json_object_get(first, "digest"), what, out, err);
-}
+/* ---- the policy for signatures ---- */
 
-int nat_decode_manifest(const char *text,
-                        size_t len,
-                        char out[static NAT_DIGEST_SIZE],
-                        struct mu_strings *out_blobs,
-                        struct mu_error *err)
+bool nat_decode_accepts_all(const char *text, size_t len)
 {
-    static const char what[] = "the image's manifest";
-    json_auto_t *root = load(text, len, what, err);
-    if (root == NULL) {
-        return MU_E_INVALID;
-    }
-    if (json_integer_value(json_object_get(root, "schemaVersion")) == 1) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "%s has schema version 1", what);
-    }
-    int rc = take_digest(json_object_get(json_object_get(root, "config"), "digest"), what,
-                         out, err);
-    if (rc == 0) {
-        rc = take_digests(json_object_get(root, "layers"), what, out_blobs, err);
-    }
-    if (rc < 0) {
-        mu_strings_release(out_blobs);
-    }
-    return rc;
-}
-
-int nat_decode_diff_ids(const char *text,
-                        size_t len,
-                        struct mu_strings *out,
-                        struct mu_error *err)
-{
-    static const char what[] = "the image's configuration";
-    json_auto_t *root = load(text, len, what, err);
-    const json_t *list = json_object_get(json_object_get(root, "rootfs"), "diff_ids");
-    int rc = root == NULL ? MU_E_INVALID : take_digests(list, what, out, err);
-    if (rc < 0) {
-        mu_strings_release(out);
-    }
-    return rc;
-}
-
-/* ---- an image for umoci ---- */
-
-static json_t *pack_blob(const struct nat_blob *blob)
-{
-    /* skopeo recognizes a compression by the content, so zstd stands for all others. */
-    static const char *const types[] = {
-        [NAT_BLOB_TAR] = "layer.v1.tar",          [NAT_BLOB_GZIP] = "layer.v1.tar+gzip",
-        [NAT_BLOB_OTHER] = "layer.v1.tar+zstd",   [NAT_BLOB_CONFIG] = "config.v1+json",
-        [NAT_BLOB_MANIFEST] = "manifest.v1+json",
-    };
-    return json_pack("{s:s+, s:s+, s:I}", "mediaType", "application/vnd.oci.image.",
-                     types[blob->type], "digest", PREFIX, blob->digest, "size",
-                     (json_int_t)blob->size_bytes);
-}
-
-char *nat_encode_config(const struct mu_strings *diff_ids)
-{
-    return dump_and_free(json_pack("{s:s, s:{s:s, s:o}}", "os", "linux", "rootfs", "type",
-                                   "layers", "diff_ids", pack_digests(diff_ids)));
-}
-
-char *nat_encode_manifest(const struct nat_blob *config,
-                          const struct nat_blob *archives,
-                          size_t count)
-{
-    json_t *layers = json_array();
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(layers, pack_blob(&archives[i]));
-    }
-    return dump_and_free(json_pack("{s:i, s:o, s:o}", "schemaVersion", 2, "config",
-                                   pack_blob(config), "layers", layers));
-}
-
-char *nat_encode_index(const struct nat_blob *manifest)
-{
-    json_t *entry = pack_blob(manifest);
-    (void)json_object_set_new(
-        entry, "annotations",
-        json_pack("{s:s}", "org.opencontainers.image.ref.name", "latest"));
-    return dump_and_free(
-        json_pack("{s:i, s:[o]}", "schemaVersion", 2, "manifests", entry));
+    json_auto_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL);
+    json_auto_t *anything = json_pack("[{s:s}]", "type", "insecureAcceptAnything");
+    const json_t *transports = json_object_get(root, "transports");
+    return json_object_size(root) == (json_is_object(transports) ? 2 : 1) &&
+           json_equal(json_object_get(root, "default"), anything) &&
+           json_object_get(transports, "docker") == NULL;
 }
 
 /* ---- the store's list of layers ---- */
@@ -211,112 +126,7 @@ void nat_layer_list_release(struct nat_layer_list *list)
     mu_strings_release(&list->blobs);
 }
 
-/* ---- the configuration ---- */
-
-/* Read a list of strings. A missing member and null are empty lists. */
-static int take_strings(const json_t *config,
-                        const char *name,
-                        struct mu_strings *out,
-                        struct mu_error *err)
-{
-    json_t *list = json_object_get(config, name);
-    size_t index = 0;
-    json_t *item = NULL;
-    if (list != NULL && !json_is_null(list) && !json_is_array(list)) {
-        return mu_fail(err, MU_E_INVALID, "the image's %s is not a list", name);
-    }
-    json_array_foreach (list, index, item) {
-        if (!json_is_string(item)) {
-            return mu_fail(err, MU_E_INVALID, "the image's %s[%zu] is not a string", name,
-                           index);
-        }
-        mu_strings_add(out, json_string_value(item));
-    }
-    return 0;
-}
-
-static int take_env(const json_t *config, struct mu_pairs *out, struct mu_error *err)
-{
-    struct mu_strings list = {0};
-    int rc = take_strings(config, "Env", &list, err);
-    for (size_t i = 0; rc == 0 && i < list.count; i++) {
-        char *equals = strchr(list.v[i], '=');
-        /* As in Docker, an entry without a value or a name has no effect. */
-        if (equals != NULL && equals != list.v[i]) {
-            *equals = '\0';
-            mu_pairs_set(out, list.v[i], equals + 1);
-        }
-    }
-    mu_strings_release(&list);
-    return rc;
-}
-
-/* Returns NULL if the string is missing or empty. */
-static char *take_text(const json_t *config, const char *name)
-{
-    const char *text = json_string_value(json_object_get(config, name));
-    return text == NULL || text[0] == '\0' ? NULL : plug_strdup(text);
-}
-
-static void take_keys(json_t *object, struct mu_strings *out)
-{
-    for (void *at = json_object_iter(object); at != NULL;
-         at = json_object_iter_next(object, at)) {
-        mu_strings_add(out, json_object_iter_key(at));
-    }
-}
-
-int nat_decode_config(const char *text,
-                      size_t len,
-                      struct nat_image_config *out,
-                      struct mu_error *err)
-{
-    json_auto_t *root = load(text, len, "the image's configuration", err);
-    /* An image without this member has no defaults. */
-    const json_t *config = json_object_get(root, "config");
-    struct nat_image_config c = {0};
-    if (root == NULL) {
-        return MU_E_INVALID;
-    }
-    int rc = take_strings(config, "Entrypoint", &c.entrypoint, err);
-    if (rc == 0) {
-        rc = take_strings(config, "Cmd", &c.cmd, err);
-    }
-    if (rc == 0) {
-        rc = take_env(config, &c.env, err);
-    }
-    if (rc < 0) {
-        nat_image_config_release(&c);
-        return rc;
-    }
-    take_keys(json_object_get(config, "Volumes"), &c.volumes);
-    take_keys(json_object_get(config, "ExposedPorts"), &c.exposed_ports);
-    const json_t *check = json_object_get(config, "Healthcheck");
-    c.healthcheck = json_is_object(check) ? json_dumps(check, JSON_COMPACT) : NULL;
-    c.os = take_text(root, "os");
-    c.architecture = take_text(root, "architecture");
-    c.workdir = take_text(config, "WorkingDir");
-    c.user = take_text(config, "User");
-    c.stop_signal = take_text(config, "StopSignal");
-    *out = c;
-    return 0;
-}
-
-void nat_image_config_release(struct nat_image_config *c)
-{
-    mu_strings_release(&c->entrypoint);
-    mu_strings_release(&c->cmd);
-    mu_strings_release(&c->volumes);
-    mu_pairs_release(&c->env);
-    free(c->workdir);
-    free(c->user);
-    free(c->stop_signal);
-    mu_strings_release(&c->exposed_ports);
-    free(c->healthcheck);
-    free(c->os);
-    free(c->architecture);
-    *c = (struct nat_image_config){0};
-}
+/* ---- facts ---- */
 
 static json_t *pack_strings(const struct mu_strings *strings)
 {
@@ -327,7 +137,7 @@ static json_t *pack_strings(const struct mu_strings *strings)
     return list;
 }
 
-char *nat_encode_facts(const struct nat_image_config *c, const struct mu_strings *digests)
+char *nat_encode_facts(const struct plug_oci_config *c, const struct mu_strings *digests)
 {
     json_t *check = c->healthcheck != NULL ? json_loads(c->healthcheck, 0, NULL) : NULL;
     /* A native host builds nothing. */
@@ -335,9 +145,10 @@ char *nat_encode_facts(const struct nat_image_config *c, const struct mu_strings
         json_pack("{s:o, s:o?, s:o, s:s, s:b}", "volumes", pack_strings(&c->volumes),
                   "healthcheck", check, "exposed_ports", pack_strings(&c->exposed_ports),
                   "user", c->user != NULL ? c->user : "", "built", false);
-    if (c->os != NULL && c->architecture != NULL) {
-        (void)json_object_set_new(facts, "platform",
-                                  json_sprintf("%s/%s", c->os, c->architecture));
+    if (c->platform.os[0] != '\0' && c->platform.architecture[0] != '\0') {
+        (void)json_object_set_new(
+            facts, "platform",
+            json_sprintf("%s/%s", c->platform.os, c->platform.architecture));
     }
     if (digests->count > 0) {
         (void)json_object_set_new(facts, "digests", pack_strings(digests));

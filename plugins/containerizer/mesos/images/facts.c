@@ -66,7 +66,7 @@ pose(struct nat_instance *n, const struct plug_question_ask *ask, struct mu_buf 
         return MU_E_UNAVAILABLE;
     }
     if ((nat_ops.kinds(n) & MU_RUNS_IMAGES) == 0) {
-        (void)mu_buf_puts(out, "it needs root, skopeo and umoci for images");
+        (void)mu_buf_puts(out, "it needs root for images");
         return MU_E_UNSUPPORTED;
     }
     n->questions = (struct plug_questions){n->host, &calls, n, n->questions.first};

@@ -1,17 +1,11 @@
 /* See head.h. */
 #include "head.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "codec_image.h"
 #include "containers/images/repository.h"
-#include "containers/sandbox_file.h"
 #include "kit/alloc.h"
-#include "kit/files.h"
 
-enum { HEAD_TIMEOUT_MS = 5000, CONFIG_BYTES_MAX = 256 * 1024, CONFIG_FILES_MAX = 1000 };
+enum { HEAD_TIMEOUT_MS = 5000 };
 
 struct nat_head {
     struct plug_repository *repository;
@@ -19,39 +13,6 @@ struct nat_head {
     nat_head_cb cb;
     void *arg;
 };
-
-static bool has_registry_rules(int dir, const char *name)
-{
-    mu_auto_free char *text = plug_alloc(CONFIG_BYTES_MAX);
-    ssize_t len = plug_read_file(dir, name, text, CONFIG_BYTES_MAX);
-    if (len < 0) {
-        return len != -ENOENT;
-    }
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
-        line += strspn(line, " \t[");
-        if (strncmp(line, "registr", strlen("registr")) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool nat_head_is_allowed(void)
-{
-    struct mu_strings names = {0};
-    bool has_rules = has_registry_rules(AT_FDCWD, "/etc/containers/registries.conf");
-    int dir =
-        open("/etc/containers/registries.conf.d", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    has_rules |= dir >= 0 && plug_read_names(dir, CONFIG_FILES_MAX, &names) < 0;
-    /* Debian ships this list of aliases, which apply only to names without a registry. */
-    for (size_t i = 0; i < names.count && !has_rules; i++) {
-        has_rules = strcmp(names.v[i], "shortnames.conf") != 0 &&
-                    has_registry_rules(dir, names.v[i]);
-    }
-    plug_close(dir);
-    mu_strings_release(&names);
-    return !has_rules;
-}
 
 static void head_free(struct nat_head *h)
 {

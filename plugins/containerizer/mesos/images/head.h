@@ -1,8 +1,8 @@
 /* Asks a registry for the digest of an image with HEAD, as Docker does. Docker Hub counts
- * each GET of a manifest against a small allowance, and skopeo has no other way to ask.
+ * each GET of a manifest against a small allowance, and a HEAD needs no new process.
  *
- * This covers the usual registries. After any failure, the caller asks through skopeo,
- * which knows all other cases and explains errors. Loop thread only, unless noted. */
+ * After any failure, the caller asks through a program, which repeats requests and
+ * explains errors. Loop thread only. */
 #ifndef NAT_IMAGES_HEAD_H
 #define NAT_IMAGES_HEAD_H
 
@@ -14,9 +14,6 @@ struct nat_head;
 /* `digest` has only the digits. NULL: the registry has named none. */
 typedef void (*nat_head_cb)(void *arg, const char *digest);
 
-/* False if the host's registries.conf may redirect or block a registry. It blocks, and
- * any thread may call it. */
-bool nat_head_is_allowed(void);
 /* `login` is the text of an auth.json, or NULL. cb runs once, never inside this call.
  * Returns NULL if no request could be sent, and cb then does not run. */
 struct nat_head *nat_head_start(const struct mu_host *host,

@@ -177,7 +177,7 @@ static void on_named(void *arg, int status, const char *text)
 }
 
 static void report_facts(const struct nat_image_wait *w,
-                         const struct nat_image_config *config)
+                         const struct plug_oci_config *config)
 {
     const struct nat_stock *stock = &w->s->store.stock;
     struct mu_strings digests = {0};
@@ -197,7 +197,7 @@ static void on_used(void *arg,
                     int status,
                     const char *text,
                     const struct mu_strings *layers,
-                    const struct nat_image_config *config)
+                    const struct plug_oci_config *config)
 {
     struct nat_image_wait *w = arg;
     if (w->cb == NULL) {

@@ -7,7 +7,7 @@
 #include "credentials/digest.h"
 #include "kit/alloc.h"
 
-void nat_digest_of(const char *text, size_t len, char out[static NAT_DIGEST_SIZE])
+void nat_digest_of(const char *text, size_t len, char out[NAT_DIGEST_SIZE])
 {
     struct digest digest;
     digest_of(text, len, &digest);

@@ -1,10 +1,10 @@
 /* Decides which layers the store keeps for an image, and names them. Pure.
  *
- * A layer of the store is the result of unpacking archives on top of the layers below it.
- * That result also depends on those layers, for example on their links and on the owners
- * of their directories. So a layer's key is a SHA-256 of the key below and of the
- * archives' digests (diff_ids). umoci verifies these digests, so one key always stands
- * for the same files. An archive that occurs twice in an image gets two keys.
+ * A layer of the store is the result of unpacking archives. That result also depends on
+ * the layers below, which give owners to the directories that an archive does not list.
+ * So a layer's key is a SHA-256 of the key below and of the archives' digests (diff_ids).
+ * The unpacking verifies these digests, so one key always stands for the same files. An
+ * archive that occurs twice in an image gets two keys.
  *
  * Usually each archive is one layer. If an image has more archives than the limit, the
  * top layer takes all remaining ones. */
@@ -28,6 +28,6 @@ struct nat_layers { /* the lowest first */
 struct nat_layers nat_layers_plan(const struct mu_strings *diff_ids, size_t limit);
 
 /* The SHA-256 of a text. Needs digest_start(). */
-void nat_digest_of(const char *text, size_t len, char out[static NAT_DIGEST_SIZE]);
+void nat_digest_of(const char *text, size_t len, char out[NAT_DIGEST_SIZE]);
 
 #endif

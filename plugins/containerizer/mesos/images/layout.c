@@ -4,23 +4,24 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "program_calls.h"
 #include "shelf.h"
-
-#define BLOBS "layout/blobs/sha256"
 
 void nat_layout_image_release(struct nat_layout_image *image)
 {
     mu_strings_release(&image->blobs);
     mu_strings_release(&image->diff_ids);
+    plug_oci_manifest_release(&image->manifest);
 }
 
 char *nat_layout_layer_dir(const char *dir, const struct nat_layer *layer)
 {
-    return plug_format("%s/%zu/upper", dir, layer->first);
+    return plug_format("%s/layer-%zu", dir, layer->first);
 }
 
 /* ---- files ---- */
@@ -56,7 +57,7 @@ write_below(const char *dir, const char *name, const char *text, struct mu_error
 
 static char *blob_path(const char *dir, const char *digest)
 {
-    return plug_format("%s/" BLOBS "/%s", dir, digest);
+    return plug_format("%s/" NAT_BLOBS_DIR "/%s", dir, digest);
 }
 
 /* ---- placeholders ---- */
@@ -65,10 +66,7 @@ int nat_layout_create(const char *dir,
                       const struct mu_strings *blobs,
                       struct mu_error *err)
 {
-    int rc = make_below(dir, "empty", err);
-    if (rc == 0) {
-        rc = make_below(dir, BLOBS, err);
-    }
+    int rc = make_below(dir, NAT_BLOBS_DIR, err);
     for (size_t i = 0; rc == 0 && i < blobs->count; i++) {
         mu_auto_free char *name = blob_path(".", blobs->v[i]);
         rc = write_below(dir, name, "", err);
@@ -109,22 +107,47 @@ static int verify_blob(const char *text,
     return 0;
 }
 
+static int read_index(const char *dir, char out[NAT_DIGEST_SIZE], struct mu_error *err)
+{
+    mu_auto_free char *path = plug_format("%s/" NAT_INDEX_FILE, dir);
+    mu_auto_free char *text = NULL;
+    struct plug_oci_manifest index = {0};
+    size_t len = 0;
+    int rc = nat_shelf_read(path, &text, &len, err);
+    if (rc < 0 || (rc = plug_oci_decode_manifest(text, len, NULL, &index, err)) < 0) {
+        return rc;
+    }
+    /* A repeated copy appends its entry. */
+    if (index.entry_count > 0) {
+        memcpy(out, index.entries[index.entry_count - 1].hex, NAT_DIGEST_SIZE);
+    } else {
+        rc = mu_fail(err, MU_E_INVALID, "it is an artifact, and no image");
+    }
+    plug_oci_manifest_release(&index);
+    return rc;
+}
+
 static int
 read_manifest(const char *dir, struct nat_layout_image *out, struct mu_error *err)
 {
-    mu_auto_free char *index_path = plug_format("%s/layout/index.json", dir);
-    mu_auto_free char *index = NULL;
     char digest[NAT_DIGEST_SIZE];
-    size_t len = 0;
-    int rc = nat_shelf_read(index_path, &index, &len, err);
-    if (rc < 0 || (rc = nat_decode_index(index, len, digest, err)) < 0) {
+    int rc = read_index(dir, digest, err);
+    if (rc < 0) {
         return rc;
     }
     mu_auto_free char *path = blob_path(dir, digest);
     mu_auto_free char *text = NULL;
+    size_t len = 0;
     rc = nat_shelf_read(path, &text, &len, err);
     if (rc == 0) {
-        rc = nat_decode_manifest(text, len, out->digest, &out->blobs, err);
+        rc = plug_oci_decode_manifest(text, len, nat_digest_of, &out->manifest, err);
+    }
+    if (rc == 0 && out->manifest.is_index) {
+        rc = mu_fail(err, MU_E_INVALID, "the image's index lists another index");
+    }
+    memcpy(out->digest, out->manifest.config.hex, sizeof(out->digest));
+    for (size_t i = 0; i < out->manifest.layer_count; i++) {
+        mu_strings_add(&out->blobs, out->manifest.layers[i].hex);
     }
     /* Verify last, because an honest manifest of schema 1 must be reported as such. */
     return rc < 0 ? rc : verify_blob(text, len, digest, "manifest", err);
@@ -142,7 +165,7 @@ int nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_err
     }
     mu_auto_free char *path = blob_path(dir, image.digest);
     mu_auto_free char *text = NULL;
-    struct nat_image_config config = {0};
+    struct plug_oci_config config = {0};
     size_t len = 0;
     rc = nat_shelf_read(path, &text, &len, err);
     if (rc == 0) {
@@ -150,11 +173,9 @@ int nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_err
     }
     if (rc == 0) {
         /* Refuse a bad configuration now, and not at each launch. */
-        rc = nat_decode_config(text, len, &config, err);
-        nat_image_config_release(&config);
-    }
-    if (rc == 0) {
-        rc = nat_decode_diff_ids(text, len, &image.diff_ids, err);
+        rc = plug_oci_decode_config(text, len, &config, err);
+        mu_strings_copy(&image.diff_ids, &config.diff_ids);
+        plug_oci_config_release(&config);
     }
     if (rc == 0 && image.diff_ids.count != image.blobs.count) {
         rc = mu_fail(err, MU_E_INVALID,
@@ -169,103 +190,11 @@ int nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_err
     return 0;
 }
 
-/* ---- the image of one layer ---- */
-
-/* Docker also goes by the content, because the media types in manifests may be wrong. */
-static enum nat_blob_type sniff_archive(int fd)
+bool nat_layout_can_stack(const char *dir)
 {
-    static const struct {
-        const char *magic;
-        enum nat_blob_type type;
-    } kinds[] = {{"\x1f\x8b\x08", NAT_BLOB_GZIP},
-                 {"\x28\xb5\x2f\xfd", NAT_BLOB_OTHER}, /* zstd */
-                 {"BZh", NAT_BLOB_OTHER},
-                 {"\xfd\x37zXZ", NAT_BLOB_OTHER}};
-    char start[8] = "";
-    (void)plug_read_fd(fd, start, sizeof(start)); /* umoci reports an unreadable file */
-    for (size_t i = 0; i < PLUG_COUNT_OF(kinds); i++) {
-        if (memcmp(start, kinds[i].magic, strlen(kinds[i].magic)) == 0) {
-            return kinds[i].type;
-        }
-    }
-    return NAT_BLOB_TAR;
-}
-
-static int link_archive_into(const char *dir,
-                             const char *own_dir,
-                             const char *digest,
-                             struct nat_blob *out,
-                             struct mu_error *err)
-{
-    mu_auto_free char *from = blob_path(dir, digest);
-    mu_auto_free char *to = blob_path(own_dir, digest);
-    struct stat st;
-    int fd = open(from, O_RDONLY | O_CLOEXEC);
-    int rc = 0;
-    if (fd < 0 || fstat(fd, &st) < 0 || (link(from, to) < 0 && errno != EEXIST)) {
-        rc = layout_fail(-errno, to, err);
-    } else {
-        *out = (struct nat_blob){.size_bytes = st.st_size, .type = sniff_archive(fd)};
-        memcpy(out->digest, digest, sizeof(out->digest));
-    }
-    plug_close(fd);
-    return rc;
-}
-
-static int
-write_blob(const char *dir, const char *text, struct nat_blob *out, struct mu_error *err)
-{
-    nat_digest_of(text, strlen(text), out->digest);
-    out->size_bytes = (int64_t)strlen(text);
-    mu_auto_free char *name = blob_path(".", out->digest);
-    return write_below(dir, name, text, err);
-}
-
-/* Write the JSON of an image whose archives are in place. */
-static int write_description(const char *dir,
-                             const struct nat_blob *archives,
-                             const struct mu_strings *diff_ids,
-                             struct mu_error *err)
-{
-    struct nat_blob config = {.type = NAT_BLOB_CONFIG};
-    struct nat_blob manifest = {.type = NAT_BLOB_MANIFEST};
-    mu_auto_free char *config_text = nat_encode_config(diff_ids);
-    int rc = write_blob(dir, config_text, &config, err);
-    if (rc == 0) {
-        mu_auto_free char *text = nat_encode_manifest(&config, archives, diff_ids->count);
-        rc = write_blob(dir, text, &manifest, err);
-    }
-    if (rc == 0) {
-        mu_auto_free char *text = nat_encode_index(&manifest);
-        rc = write_below(dir, "layout/index.json", text, err);
-    }
-    return rc < 0 ? rc : write_below(dir, "layout/oci-layout", NAT_OCI_LAYOUT, err);
-}
-
-int nat_layout_write_layer(const char *dir,
-                           const struct nat_layout_image *image,
-                           const struct nat_layer *layer,
-                           bool *out_needs_gzip,
-                           struct mu_error *err)
-{
-    mu_auto_free char *own_dir = plug_format("%s/%zu", dir, layer->first);
-    mu_auto_free char *blobs = plug_format("%zu/" BLOBS, layer->first);
-    mu_auto_free struct nat_blob *archives =
-        plug_alloc((layer->count + 1) * sizeof(*archives));
-    struct mu_strings diff_ids = {0};
-    int rc = make_below(dir, blobs, err);
-    *out_needs_gzip = false;
-    for (size_t i = 0; rc == 0 && i < layer->count; i++) {
-        rc = link_archive_into(dir, own_dir, image->blobs.v[layer->first + i],
-                               &archives[i], err);
-        mu_strings_add(&diff_ids, image->diff_ids.v[layer->first + i]);
-        *out_needs_gzip |= archives[i].type == NAT_BLOB_OTHER;
-    }
-    if (rc == 0) {
-        rc = write_description(own_dir, archives, &diff_ids, err);
-    }
-    mu_strings_release(&diff_ids);
-    return rc;
+    mu_auto_free char *whiteout = plug_format("%s/whiteout", dir);
+    return mknod(whiteout, S_IFCHR, 0) == 0 &&
+           setxattr(dir, "trusted.overlay.opaque", "y", 1, 0) == 0;
 }
 
 /* ---- the image for the store ---- */

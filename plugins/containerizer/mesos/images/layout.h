@@ -1,10 +1,7 @@
 /* The files of one pull, in its directory in the store's work/:
  *
- *   layout/       the OCI layout into which skopeo copies the image
- *   empty/        the lower directory of the lowest layer
- *   N/layout/     an image that has only the archives of layer N, for umoci
- *   N/gzip/       that image again, if skopeo had to recompress it
- *   N/upper/      the unpacked layer N (helper/unpack.h)
+ *   layout/       an OCI layout. It has the archives only if skopeo has filled it
+ *   layer-N/      the unpacked layer N, once it is complete (program_calls.h)
  *   image/        what becomes images/DIGEST in the store (shelf.h)
  *
  * skopeo does not download an archive if the layout has a file with its name. So the
@@ -21,10 +18,11 @@ struct nat_layout_image {         /* zeroed: empty */
     char digest[NAT_DIGEST_SIZE]; /* of its configuration */
     /* Both have one digest for each archive: as the registry has it, and uncompressed. */
     struct mu_strings blobs, diff_ids;
+    struct plug_oci_manifest manifest;
 };
 void nat_layout_image_release(struct nat_layout_image *image);
 
-/* Create empty/, and layout/ with placeholders for these archives. */
+/* Create layout/, with placeholders for these archives. */
 MU_NODISCARD int
 nat_layout_create(const char *dir, const struct mu_strings *blobs, struct mu_error *err);
 /* Remove the placeholders for the archives of a layer. Returns true if there were any. */
@@ -32,23 +30,19 @@ bool nat_layout_drop_placeholders(const char *dir,
                                   const struct nat_layout_image *image,
                                   const struct nat_layer *layer);
 
-/* Read what skopeo has copied, and verify the digests of the manifest and the
+/* Read the image in layout/, and verify the digests of the manifest and the
  * configuration. Needs digest_start(). MU_E_UNSUPPORTED: the manifest has Docker's
  * schema 1. */
 MU_NODISCARD int
 nat_layout_read(const char *dir, struct nat_layout_image *out, struct mu_error *err);
-/* Create N/layout. *out_needs_gzip: umoci cannot read the compression of an archive. */
-MU_NODISCARD int nat_layout_write_layer(const char *dir,
-                                        const struct nat_layout_image *image,
-                                        const struct nat_layer *layer,
-                                        bool *out_needs_gzip,
-                                        struct mu_error *err);
+/* Can the file system of `dir` hold the whiteouts of an overlay? */
+bool nat_layout_can_stack(const char *dir);
 /* Create image/. */
 MU_NODISCARD int nat_layout_write_image(const char *dir,
                                         const struct nat_layout_image *image,
                                         const struct nat_layers *layers,
                                         struct mu_error *err);
-/* The path of N/upper. The caller frees it. */
+/* The path of layer-N. The caller frees it. */
 char *nat_layout_layer_dir(const char *dir, const struct nat_layer *layer);
 
 #endif

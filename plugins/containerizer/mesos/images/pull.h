@@ -1,22 +1,23 @@
 /* Pulls one image into the store. Each pull has its own directory in the store's work/
  * (shelf.h), and runs these steps:
  *
- *   prepare  Write the credentials into a file that only the agent's user can read.
- *   ask      Ask the registry for the digest (head.h). If the store has that image, go to
- *            "save".
- *   mark     Tell skopeo which archives it need not download (layout.h).
- *   copy     skopeo copies the image from the registry, or from a file.
- *   read     Find out which image this is. The store may have it under another name.
- *   probe    Find out whether the store's file system can hold layers. If not, the whole
- *            image becomes one layer.
- *   hold     Protect the image's layers (layers.h) from removal.
- *   compare  Find out which layers the store lacks. If one needs an archive that was not
- *            downloaded, repeat "copy" once.
- *   split    For each missing layer: make an image of its archives alone,
- *   gzip     let skopeo recompress them if umoci cannot read them,
- *   unpack   and let umoci unpack them on top of the layers below (helper/unpack.h).
- *   sync     Flush the unpacked files to the disk.
- *   save     Move the new layers and the image into the store, and record its names.
+ *   prepare   Write the credentials into a file that only the agent's user can read.
+ *             Find out whether the pull needs skopeo (skopeo.h).
+ *   ask       Ask the registry for the digest (head.h). If the store has that image, go
+ *             to "save".
+ *   mark      Make the layout, and tell skopeo which archives it need not download.
+ *   describe  muster-image downloads the manifest and the configuration, or skopeo
+ *             copies the whole image.
+ *   read      Find out which image this is. The store may have it under another name.
+ *             If the store's file system cannot hold layers, the image becomes one layer.
+ *   hold      Protect the image's layers (layers.h) from removal.
+ *   compare   Find out which layers the store lacks. If one needs an archive that skopeo
+ *             has left out, repeat "describe" once.
+ *   unpack    muster-image downloads and unpacks these layers (program_calls.h).
+ *   sync      Flush the unpacked files to the disk.
+ *   save      Move the new layers and the image into the store, and record its names.
+ *
+ * If "unpack" fails or is cancelled, the last two steps still store the finished layers.
  *
  * Because of the step "ask", the registry checks the credentials for every pull, but
  * sends the files of an image only once.

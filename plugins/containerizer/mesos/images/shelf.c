@@ -602,7 +602,7 @@ int nat_shelf_read(const char *path, char **out, size_t *out_len, struct mu_erro
 int nat_shelf_use(const struct nat_shelf *shelf,
                   const char *container,
                   const char *digest,
-                  struct nat_image_config *out,
+                  struct plug_oci_config *out,
                   struct mu_strings *out_layers,
                   struct mu_error *err)
 {
@@ -616,7 +616,7 @@ int nat_shelf_use(const struct nat_shelf *shelf,
         rc = nat_shelf_read(file, &text, &len, err);
     }
     if (rc == 0) {
-        rc = nat_decode_config(text, len, out, err);
+        rc = plug_oci_decode_config(text, len, out, err);
     }
     if (rc == 0 && container[0] != '\0') {
         rc = point(shelf, path, digest, err);

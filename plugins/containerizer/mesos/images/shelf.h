@@ -78,7 +78,7 @@ MU_NODISCARD int nat_shelf_name(const struct nat_shelf *shelf,
 MU_NODISCARD int nat_shelf_use(const struct nat_shelf *shelf,
                                const char *container,
                                const char *digest,
-                               struct nat_image_config *out,
+                               struct plug_oci_config *out,
                                struct mu_strings *out_layers,
                                struct mu_error *err);
 void nat_shelf_unuse(const struct nat_shelf *shelf,

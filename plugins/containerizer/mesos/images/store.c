@@ -9,6 +9,8 @@
 #include "kit/jobs.h"
 #include "tool.h"
 
+enum { SPARE_MS = 3600 * 1000 };
+
 /* One change of the directories. */
 struct nat_store_change {
     struct nat_store_change *next;
@@ -19,7 +21,7 @@ struct nat_store_change {
     char *dir, *names[2];
     bool is_used; /* a container uses the image */
     struct mu_container_id container;
-    struct nat_image_config config;
+    struct plug_oci_config config;
     struct mu_pairs new_layers;
     struct mu_strings layer_dirs; /* of a used image */
     struct mu_strings held;       /* the keys that a sweep spares */
@@ -49,7 +51,7 @@ change_create(struct nat_store *s, const char *digest, mu_cb work, mu_cb done)
 
 static void change_free(struct nat_store_change *c)
 {
-    nat_image_config_release(&c->config);
+    plug_oci_config_release(&c->config);
     mu_pairs_release(&c->new_layers);
     mu_strings_release(&c->layer_dirs);
     mu_strings_release(&c->held);
@@ -62,6 +64,7 @@ static void change_free(struct nat_store_change *c)
 }
 
 static void start_change(struct nat_store *s);
+static void begin_sweep(struct nat_store *s);
 
 static void on_change_over(void *arg)
 {
@@ -135,6 +138,7 @@ void nat_store_close(struct nat_store *s)
     nat_shelf_close(&s->shelf);
     nat_stock_release(&s->stock);
     mu_strings_release(&s->held);
+    mu_strings_release(&s->spare);
 }
 
 /* ---- adding images ---- */
@@ -162,7 +166,12 @@ static void on_added(void *arg)
     struct nat_store_change *c = arg;
     struct nat_store *s = c->s;
     s->adding--;
-    if (c->code == 0) {
+    if (c->digest[0] == '\0') {
+        s->spare_until_ms = s->n->host->now_ms(s->n->host) + SPARE_MS;
+        for (size_t i = 0; i < c->new_layers.count; i++) {
+            mu_strings_add(&s->spare, c->new_layers.v[i].key);
+        }
+    } else if (c->code == 0) {
         nat_stock_add(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
         nat_stock_get(&s->stock, c->digest)->is_flat &= c->dir == NULL;
         for (size_t i = 0; i < PLUG_COUNT_OF(c->names); i++) {
@@ -179,12 +188,13 @@ void nat_store_add(struct nat_store *s,
                    nat_store_cb cb,
                    void *arg)
 {
-    struct nat_store_change *c = change_create(s, image->digest, add, on_added);
+    struct nat_store_change *c =
+        change_create(s, image->digest != NULL ? image->digest : "", add, on_added);
     c->dir = plug_strdup(image->dir);
     if (image->layers != NULL) {
         mu_pairs_copy(&c->new_layers, image->layers);
     }
-    c->is_used = nat_stock_is_used(&s->stock, image->digest);
+    c->is_used = nat_stock_is_used(&s->stock, c->digest);
     c->names[0] = plug_strdup(image->names[0]);
     c->names[1] = plug_strdup(image->names[1]);
     c->cb = cb;
@@ -229,7 +239,10 @@ void nat_store_let_go(struct nat_store *s, const struct nat_layers *layers)
         s->held.v[at] = s->held.v[--s->held.count];
     }
     /* A layer may have lost its last image while it was held. */
-    nat_store_sweep(s);
+    if (s->n->host->now_ms(s->n->host) >= s->spare_until_ms) {
+        mu_strings_release(&s->spare);
+    }
+    begin_sweep(s);
 }
 
 bool nat_store_pin(struct nat_store *s, const char *digest)
@@ -426,11 +439,20 @@ static void on_taken(void *arg)
     }
 }
 
-void nat_store_sweep(struct nat_store *s)
+static void begin_sweep(struct nat_store *s)
 {
     struct nat_store_change *c = change_create(s, "", sweep, on_taken);
     mu_strings_copy(&c->held, &s->held);
+    for (size_t i = 0; i < s->spare.count; i++) {
+        mu_strings_add(&c->held, s->spare.v[i]);
+    }
     change_begin(c);
+}
+
+void nat_store_sweep(struct nat_store *s)
+{
+    mu_strings_release(&s->spare);
+    begin_sweep(s);
 }
 
 void nat_store_remove(struct nat_store *s, const char *digest, nat_store_cb cb, void *arg)

@@ -22,7 +22,11 @@ struct nat_store { /* zeroed: closed */
     /* The queue of changes to the directories. The first change is running. */
     struct nat_store_change *first_change, *last_change;
     struct mu_strings held; /* a key for each call of nat_store_hold() with it */
-    size_t adding;          /* number of unfinished calls of nat_store_add() */
+    /* The finished layers of failed pulls. A pull that ends before this time does not
+     * remove them, so that the next attempt finds them. */
+    struct mu_strings spare;
+    uint64_t spare_until_ms;
+    size_t adding; /* number of unfinished calls of nat_store_add() */
     /* The recovery is over, so the store knows which containers have survived the restart
      * of the agent. */
     bool is_recovered;
@@ -44,7 +48,7 @@ struct nat_store_new {
     const char *dir; /* NULL: the store has the image, and it only gets names */
     /* The keys of the layers that are new, and their directories in work/. NULL: none. */
     const struct mu_pairs *layers;
-    const char *digest;
+    const char *digest;   /* NULL: the pull has failed, and only its layers are added */
     const char *names[2]; /* the second may be NULL */
 };
 void nat_store_add(struct nat_store *s,
@@ -69,7 +73,7 @@ typedef void (*nat_store_used_cb)(void *arg,
                                   int status,
                                   const char *text,
                                   const struct mu_strings *layers,
-                                  const struct nat_image_config *config);
+                                  const struct plug_oci_config *config);
 void nat_store_use(struct nat_store *s,
                    const struct mu_container_id *container,
                    const char *digest,
@@ -90,7 +94,8 @@ void nat_store_remove(struct nat_store *s,
                       void *arg);
 /* Remove a directory in work/ in the background. */
 void nat_store_discard(struct nat_store *s, const char *dir);
-/* Remove the unused layers, and the files that a failed removal has left. */
+/* Remove the unused layers, also those of failed pulls, and the files that a failed
+ * removal has left. */
 void nat_store_sweep(struct nat_store *s);
 
 #endif
