@@ -140,6 +140,23 @@ def an_archive_stays_inside_its_layer():
                       and not any("overlay" in name for name in os.listxattr(outside)), "nothing outside has changed", at, deed(at))
 
 
+def the_unpacker_reads_no_file_of_the_archive():
+    """glibc looks for its iconv modules when libarchive meets the first pax header. Opening one of these FIFOs would block for ever."""
+    fifos = [changed(entry(f"usr/lib/{os.uname().machine}-linux-gnu/gconv/gconv-modules{end}", b""), type=tarfile.FIFOTYPE) for end in ("", ".cache")]
+    with pull_directory() as top:
+        pull, error = unpack(top, [tar_of([*fifos, entry("caf\u00e9", b"")])])
+        check(not error and (pull / "0/caf\u00e9").exists(), "the layer is unpacked", error)
+
+
+def a_layer_is_unpacked_without_those_below():
+    """Docker does the same. Only the owner and mode of an unlisted directory come from below."""
+    lower = tar_of([changed(entry("tmp"), mode=0o1777, uid=7), entry("usr/lib"), entry("lib", link="usr/lib"), entry("a/b", b"")])
+    with pull_directory() as top:
+        pull, error = unpack(top, [lower], [tar_of([entry("tmp/x", b""), entry("lib/x", b""), entry("a", b"file"), entry("a/.wh.b", b"")])])
+        check(not error and files_of(pull / "1") == {"tmp": None, "tmp/x": b"", "lib": None, "lib/x": b"", "a": b"file"}, "the layer has its own directories", error)
+        check(((pull / "1/tmp").stat().st_mode & 0o7777, (pull / "1/tmp").stat().st_uid) == (0o1777, 7), "everybody can still write to /tmp")
+
+
 def a_bad_archive_gives_a_reason_and_no_layer():
     tar, other = tar_of(FILES), tar_of([entry("other", b"")])
     packed = gzip.compress(tar, 1)
@@ -151,7 +168,8 @@ def a_bad_archive_gives_a_reason_and_no_layer():
              (tar[:5000], "unpack '/d/a'"), (tar[:tar.rindex(b"last") + 2], "cut off"), (b"a text" * 200, "no tar archive"), (tar[:512] + b"x" * 512 + tar[512:], "damaged"),
              (long_name.tobuf() + bytes(2000), "damaged"), (tar_of([entry("d/" * 3000, b"")]), "too long"),
              (tar_of([entry("loop", link="loop"), entry("loop/a", b"")]), "symbolic links"), (tar_of([entry("a", b""), entry("a/b", b"")]), "not a directory"),
-             (tar_of([entry("a", hard="d/b")]), "hard link"), *((tar_of([entry(f"d/.wh.{name}", b"")]), "invalid") for name in ("", ".", ".."))]
+             (tar_of([entry("a", hard="d/b")]), "hard link"), (tar_of([entry("\u00e9", b""), changed(entry("b", b"x" * 512, hard="\u00e9"))]), "invalid"),
+             *((tar_of([entry(f"d/.wh.{name}", b"")]), "invalid") for name in ("", ".", ".."))]
     with pull_directory() as top:
         for archive, words in cases:
             pull, error = unpack(top, [tar], [archive])
@@ -163,10 +181,14 @@ def an_archive_cannot_exhaust_the_host():
     again = tar_of([entry("same", bytes(1_000_000))])[:512 + 1_000_448] * 30
     many = tar_of([entry(f"{i}/a/b/c", b"") for i in range(2000)])
     small = tar_of(FILES)
+    # One byte in each block, in the sparse format 0.1 of GNU tar.
+    holes = entry("holes", b"x" * 12000)
+    holes[0].pax_headers = {"GNU.sparse.size": str(12000 * 4096), "GNU.sparse.numblocks": "12000", "GNU.sparse.map": ",".join(f"{i * 4096},1" for i in range(12000))}
     # The window of this frame is 2 TB (RFC 8878, section 3.1.1.1.2).
     greedy = b"\x28\xb5\x2f\xfd\x00\xf8" + struct.pack("<I", len(small[:512]) << 3 | 1)[:3] + small[:512]
     for options, archive, words in (("size=40m", zeros, None), ("size=31m", zeros, "almost full"), ("size=25m", again, "larger than the whole disk"),
-                                    ("size=40m,nr_inodes=5000", many, "almost full"), ("size=40m", (small[:512], greedy), "cannot be decompressed")):
+                                    ("size=40m,nr_inodes=5000", many, "almost full"), ("size=40m", tar_of([holes]), "almost full"),
+                                    ("size=40m", (small[:512], greedy), "cannot be decompressed")):
         with pull_directory(options) as top:
             (top / "taken").write_bytes(bytes(5_000_000))
             archive = archive if isinstance(archive, tuple) else (archive, zstd(archive))
@@ -249,5 +271,6 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         print("missing: root")
         sys.exit(77)
-    cluster.main(each_form_gives_the_same_files, files_keep_their_attributes, an_archive_stays_inside_its_layer, a_bad_archive_gives_a_reason_and_no_layer,
+    cluster.main(each_form_gives_the_same_files, files_keep_their_attributes, an_archive_stays_inside_its_layer, the_unpacker_reads_no_file_of_the_archive,
+                 a_layer_is_unpacked_without_those_below, a_bad_archive_gives_a_reason_and_no_layer,
                  an_archive_cannot_exhaust_the_host, an_overlay_of_random_layers_shows_what_the_specification_says, mutated_archives_never_crash_the_program)

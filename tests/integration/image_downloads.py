@@ -17,7 +17,7 @@ import threading
 import cluster
 from cluster import Cluster, check, processes_with, wait
 from image_store import check_clean, failure_of, run, store_of
-from registry import busybox, entry, tar_of, zstd
+from registry import PASSWORD, busybox, entry, login, tar_of, zstd
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine]
 DOCKER, OCI = "application/vnd.docker.", "application/vnd.oci.image."
@@ -32,6 +32,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         data = r.files.get(name)
         start = int(re.fullmatch(r"bytes=(\d+)-", self.headers["Range"] or "bytes=0-")[1])
         r.asked.append((name, start))
+        if r.gate and (refusal := r.gate(self)):
+            return self.answer(refusal[0], b'{"token": "good"}' if refusal[0] == 200 else b"{}", headers=refusal[1:])
         fault = r.faults[name].pop(0) if r.faults.get(name) else None
         if data is None or isinstance(fault, int):
             return self.answer(fault or 404, b'{"errors": [{"message": "the reason"}]}')
@@ -44,8 +46,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_HEAD = do_GET
 
-    def answer(self, status, body, cut_at=None, digest=""):
+    def answer(self, status, body, cut_at=None, digest="", headers=()):
         self.send_response(status)
+        for header in headers:
+            self.send_header(*header)
         self.send_header("Content-Length", len(body))
         self.send_header("Docker-Content-Digest", digest)
         self.end_headers()
@@ -60,7 +64,8 @@ def digest_of(data):
 
 
 class FaultyRegistry(http.server.ThreadingHTTPServer):
-    """`faults` maps a tag or a digest to what its next requests get: a status, "cut", "hold" or "no range"."""
+    """`faults` maps a tag or a digest to what its next requests get: a status, "cut", "hold" or "no range". `gate` may respond instead, with a status and headers."""
+    gate = None
 
     def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -103,7 +108,8 @@ class FaultyRegistry(http.server.ThreadingHTTPServer):
 def host_without_tools(**options):
     c = Cluster(docker="", **options)
     (c.dir / "bin").mkdir()
-    (c.dir / "bin/rm").symlink_to(shutil.which("rm"))
+    for program in "rm", "tar":
+        (c.dir / "bin" / program).symlink_to(shutil.which(program))
     c.processes[-1].prefix = ("env", f"PATH={c.dir}/bin")
     with c:
         yield c
@@ -172,6 +178,24 @@ def the_host_takes_the_image_that_docker_takes():
         check(len(os.listdir(store_of(c) / "images")) == len(images), "only the good images are stored")
 
 
+def the_host_signs_in_wherever_the_registry_asks():
+    with FaultyRegistry() as r, host_without_tools() as c:
+        host = f"127.0.0.1:{r.server_port}"
+        challenge = "WWW-Authenticate", f'Bearer realm="http://{host}/token"'
+        refusals = {"second": lambda path: (401, ("WWW-Authenticate", "Negotiate"), challenge),
+                    "moved": lambda path: (401, challenge) if path.startswith("/moved") else (307, ("Location", "/moved" + path)),
+                    "root": lambda path: (401, challenge) if path == "/v2/" else (404,)}
+        config = json.dumps({"auths": {host: login(PASSWORD)}}).encode()
+        (c.dir / "docker.tar").write_bytes(tar_of([entry(".docker/config.json", config)]))
+        for name, refuse in refusals.items():
+            def gate(request):
+                if request.path.startswith("/token"):
+                    return (200 if request.headers["Authorization"] == "Basic " + login(PASSWORD)["auth"] else 401,)
+                return request.headers["Authorization"] != "Bearer good" and refuse(request.path)
+            r.gate = gate
+            check(run(c, name, r.tag(name, r.image(name)[0]), f"file://{c.dir}/docker.tar") == name, "the task sees the image", name)
+
+
 def a_registry_on_loopback_may_have_tls():
     with tempfile.TemporaryDirectory() as top:
         subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout key -out cert", shell=True, cwd=top, check=True, capture_output=True)
@@ -186,4 +210,4 @@ if __name__ == "__main__":
         print("missing: root")
         sys.exit(77)
     cluster.main(short_faults_do_not_fail_a_pull, a_failed_pull_keeps_its_finished_layers, a_pull_shows_its_progress_and_dies_with_its_agent,
-                 the_host_takes_the_image_that_docker_takes, a_registry_on_loopback_may_have_tls)
+                 the_host_takes_the_image_that_docker_takes, the_host_signs_in_wherever_the_registry_asks, a_registry_on_loopback_may_have_tls)

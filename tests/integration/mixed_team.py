@@ -14,6 +14,8 @@ from alert_kit import Webhook
 from cluster import Cluster, check, wait
 from ha_cluster import NATIVE
 from ha_images import Image
+from image_downloads import DOCKER, FaultyRegistry
+from image_store import run as run_image
 from job_kit import HeldJob
 from people_kit import CLOSED, token, wait_loaded
 from services_kit import WEB, ThreeHosts, no_request_fails
@@ -212,6 +214,23 @@ def jobs_pods_secrets_and_volumes_outlast_leaders_of_both_versions():
         check(pod_processes() == pod, "the pod has kept its process", pod, pod_processes())
 
 
+def images_that_the_release_has_unpacked_run_without_a_pull():
+    with FaultyRegistry() as r:
+        c = Cluster(docker="")
+        node, = c.processes
+        node.start = lambda: run(node, OLD)
+        with c:
+            manifest, _, base, _ = r.image("old", pack=bytes, layer_type=DOCKER + "image.rootfs.diff.tar")
+            image = r.tag("1", manifest)
+            check(run_image(c, "before", image) == "old", "the release runs the image")
+            node.stop()
+            run(node, cluster.MUSTER)
+            c.wait_ready()
+            r.asked.clear()
+            check(run_image(c, "after", image) == "old" and not r.asked, "a new task runs without a request to the registry", r.asked)
+            check(run_image(c, "next", r.tag("2", r.image("new")[0])) == "new" and not r.starts_of(base), "a new image gets the stored layer", r.asked)
+
+
 def the_compiled_plugins_of_the_release_work():
     def listed(binary, *flags):
         return subprocess.check_output([binary, *flags, "--list_plugins"], text=True).splitlines()
@@ -242,4 +261,4 @@ def the_compiled_plugins_of_the_release_work():
 
 
 cluster.main(a_team_works_under_leaders_of_both_versions, three_hosts_are_upgraded_with_no_failed_request_and_no_restarted_task, the_compiled_plugins_of_the_release_work,
-             *cluster.if_long(jobs_pods_secrets_and_volumes_outlast_leaders_of_both_versions))
+             images_that_the_release_has_unpacked_run_without_a_pull, *cluster.if_long(jobs_pods_secrets_and_volumes_outlast_leaders_of_both_versions))

@@ -20,7 +20,8 @@
     "application/vnd.docker.distribution.manifest.v2+json"
 
 enum { REDIRECTS_MAX = 10 };
-enum request_step { REQUEST_FIRST, REQUEST_TOKEN, REQUEST_SIGNED_IN, REQUEST_REDIRECTED };
+/* Who gets the request: the registry, its token server, or another server. */
+enum request_step { REQUEST_DIRECT, REQUEST_TOKEN, REQUEST_REDIRECTED };
 
 struct plug_repository {
     const struct mu_host *host;
@@ -33,6 +34,7 @@ struct plug_repository {
     char *url, *range;
     enum request_step step;
     unsigned redirects;
+    bool has_challenge;
     int status; /* for on_data */
     struct mu_http_call *call;
     plug_repository_cb cb;
@@ -147,12 +149,16 @@ static void on_repository_data(void *arg, const char *data, size_t len)
     }
 }
 
+static bool is_at_registry(const struct plug_repository *r)
+{
+    return strncmp(r->url, r->base_url, origin_len(r->base_url) + 1) == 0;
+}
+
 static bool send_request(struct plug_repository *r, enum request_step step)
 {
     struct mu_http_header headers[3] = {{"Accept", MANIFEST_TYPES}};
     size_t count = 1;
-    bool is_to_registry = strncmp(r->url, r->base_url, origin_len(r->base_url) + 1) == 0;
-    if (r->authorization != NULL && is_to_registry) {
+    if (r->authorization != NULL && is_at_registry(r)) {
         headers[count++] = (struct mu_http_header){"Authorization", r->authorization};
     }
     if (r->range != NULL) {
@@ -189,7 +195,7 @@ static bool follow_redirect(struct plug_repository *r,
     }
     free(r->url);
     r->url = url;
-    return send_request(r, REQUEST_REDIRECTED);
+    return send_request(r, is_at_registry(r) ? REQUEST_DIRECT : REQUEST_REDIRECTED);
 }
 
 /* `key` ends with the opening quote. The caller frees the value. NULL: it is missing. */
@@ -249,30 +255,44 @@ static bool ask_for_token(struct plug_repository *r, const char *challenge)
                                              .header_count = r->has_signed_in ? 2 : 1});
 }
 
+static const char *find_challenge(const struct mu_http_answer *answer, const char *scheme)
+{
+    for (size_t i = 0; i < answer->header_count; i++) {
+        const struct mu_http_header *h = &answer->headers[i];
+        if (strcasecmp(h->name, "WWW-Authenticate") == 0 &&
+            has_scheme(h->value, scheme)) {
+            return h->value;
+        }
+    }
+    return NULL;
+}
+
 /* Returns whether a further request is under way. */
 static bool sign_in(struct plug_repository *r, const struct mu_http_answer *answer)
 {
     if (r->step == REQUEST_TOKEN && answer->status == 200) {
         free(r->authorization);
         r->authorization = plug_decode_token(answer->body, answer->body_len);
-        return r->authorization != NULL && send_request(r, REQUEST_SIGNED_IN);
+        return r->authorization != NULL && send_request(r, REQUEST_DIRECT);
     }
     /* A challenge decides who gets the password, so only the registry may send one. */
-    const char *challenge =
-        r->step == REQUEST_FIRST && answer->status == 401
-            ? mu_http_header_get(answer->headers, answer->header_count,
-                                 "WWW-Authenticate")
-            : NULL;
+    bool may_ask =
+        r->step == REQUEST_DIRECT && answer->status == 401 && !r->has_challenge;
+    const char *challenge = may_ask ? find_challenge(answer, "Bearer ") : NULL;
+    if (may_ask && challenge == NULL) {
+        challenge = find_challenge(answer, "Basic ");
+    }
     if (challenge == NULL) {
         return false;
     }
+    r->has_challenge = true;
     if (strncasecmp(challenge, "Basic ", strlen("Basic ")) != 0) {
         return ask_for_token(r, challenge);
     }
     free(r->authorization);
     r->authorization = plug_strdup(r->login.basic);
     r->has_signed_in = r->authorization != NULL;
-    return r->has_signed_in && send_request(r, REQUEST_SIGNED_IN);
+    return r->has_signed_in && send_request(r, REQUEST_DIRECT);
 }
 
 static void on_repository_answer(void *arg, const struct mu_http_answer *answer)
@@ -316,13 +336,16 @@ bool plug_repository_ask(struct plug_repository *r,
 {
     free(r->url);
     free(r->range);
-    r->url = plug_format("%s/%s", r->base_url, ask->path);
+    r->url = ask->path != NULL
+                 ? plug_format("%s/%s", r->base_url, ask->path)
+                 : plug_format("%.*s/v2/", (int)origin_len(r->base_url), r->base_url);
     r->range = plug_strdup(ask->range);
     r->redirects = 0;
+    r->has_challenge = false;
     r->ask = *ask;
     r->cb = cb;
     r->arg = arg;
-    return !r->is_aborted && send_request(r, REQUEST_FIRST);
+    return !r->is_aborted && send_request(r, REQUEST_DIRECT);
 }
 
 void plug_repository_abort(struct plug_repository *r)

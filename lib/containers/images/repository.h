@@ -26,7 +26,7 @@ void plug_repository_destroy(struct plug_repository *r);
 
 struct plug_repository_ask {
     const char *method;
-    const char *path;  /* "manifests/TAG" or "blobs/DIGEST" */
+    const char *path; /* "manifests/TAG" or "blobs/DIGEST"; NULL: the registry's "/v2/" */
     const char *range; /* "bytes=0-9"; NULL: all */
     size_t max_body;
     uint64_t timeout_ms; /* for each exchange */

@@ -23,6 +23,7 @@
 #define NAT_LAYOUT_SOURCE "-"
 
 #define NAT_AUTH_FILE "auth.json"
+#define NAT_NO_AUTH "{}" /* its text if there are no credentials */
 #define NAT_INDEX_FILE "layout/index.json"
 #define NAT_BLOBS_DIR "layout/blobs/sha256"
 

@@ -175,9 +175,8 @@ static void go_on(struct nat_pull *p, int code, const char *text, enum step next
 
 static int write_login(const struct nat_pull *p, struct mu_error *err)
 {
-    static const char none[] = "{}";
     char *path = plug_format("%s/" NAT_AUTH_FILE, p->dir);
-    const char *text = p->login == NULL ? none : p->login;
+    const char *text = p->login == NULL ? NAT_NO_AUTH : p->login;
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int why = fd < 0 ? -errno : plug_write_all(fd, text, strlen(text));
     plug_close(fd);

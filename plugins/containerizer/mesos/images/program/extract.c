@@ -57,13 +57,14 @@ static int
 next_entry(struct archive *tar, struct archive_entry **out, struct mu_error *err)
 {
     int status = archive_read_next_header(tar, out);
+    const char *why = archive_error_string(tar);
     /* The locale is C, so libarchive warns of a name that is not ASCII, and keeps its
-     * bytes. In a locale with UTF-8, it would normalize the name. */
+     * bytes. In a locale with UTF-8, it would normalize the name. A warning without a
+     * text is about a field that it has left out, such as a large inode number. */
     if (status == ARCHIVE_OK ||
-        (status == ARCHIVE_WARN && archive_errno(tar) == EILSEQ)) {
+        (status == ARCHIVE_WARN && (archive_errno(tar) == EILSEQ || why == NULL))) {
         return 1;
     }
-    const char *why = archive_error_string(tar);
     return status == ARCHIVE_EOF
                ? 0
                : mu_fail(err, MU_E_INVALID, "its tar data is damaged: %s",

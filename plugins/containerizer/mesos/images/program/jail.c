@@ -1,10 +1,12 @@
 #include "jail.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -83,14 +85,9 @@ static int filter_calls(void)
                                           "mkdirat",
                                           "mknod",
                                           "mknodat",
-                                          "mmap",
-                                          "mmap2",
-                                          "mprotect",
                                           "mremap",
                                           "munmap",
                                           "newfstatat",
-                                          "open",
-                                          "openat",
                                           "pwrite64",
                                           "read",
                                           "readlink",
@@ -115,6 +112,25 @@ static int filter_calls(void)
     for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(allowed); i++) {
         int number = seccomp_syscall_resolve_name(allowed[i]);
         rc = number < 0 ? 0 : seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
+    }
+    /* Libraries look for their settings and modules below the root, which the archive
+     * now controls. glibc's iconv would load such a module. So no existing file can be
+     * opened, and no memory becomes executable. */
+    static const struct {
+        const char *name;
+        scmp_datum_t mask, value; /* of the third argument */
+    } limited[] = {{"openat", O_CREAT | O_EXCL, O_CREAT | O_EXCL},
+                   {"openat", O_DIRECTORY, O_DIRECTORY},
+                   {"mmap", PROT_EXEC, 0},
+                   {"mmap2", PROT_EXEC, 0},
+                   {"mprotect", PROT_EXEC, 0}};
+    for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(limited); i++) {
+        const struct scmp_arg_cmp test = {2, SCMP_CMP_MASKED_EQ, limited[i].mask,
+                                          limited[i].value};
+        int number = seccomp_syscall_resolve_name(limited[i].name);
+        rc = number < 0
+                 ? 0
+                 : seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &test);
     }
     rc = rc < 0 ? rc : seccomp_load(filter);
     seccomp_release(filter);

@@ -2,7 +2,7 @@
  *
  * Afterwards the process sees nothing but one directory, as its root. So no link and no
  * ".." leads out, whatever the code that follows them does. The process can create files
- * of any owner and type there, but cannot open devices, run programs, use the network or
+ * of any owner and type there, but cannot read a file, run a program, use the network or
  * signal other processes. Its memory is limited. It keeps the descriptors 0 to 2. */
 #ifndef IMG_JAIL_H
 #define IMG_JAIL_H

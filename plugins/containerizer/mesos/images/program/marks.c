@@ -43,7 +43,7 @@ static int apply_marks(const char *report,
     FILE *file = fopen(report, "re");
     int root = file == NULL ? -1 : open(layer, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int rc = root < 0 ? -errno : 0;
-    mu_auto_free char *record = NULL;
+    char *record = NULL;
     size_t size = 0;
     while (rc == 0 && file != NULL && getdelim(&record, &size, '\0', file) > 0) {
         *out_has_implicit |= record[0] == IMG_IMPLICIT;
@@ -60,6 +60,7 @@ static int apply_marks(const char *report,
         rc = rc == 0 && !feof(file) ? -EIO : rc;
         (void)fclose(file); /* nothing was written */
     }
+    free(record);
     plug_close(root);
     return rc < 0 ? mu_fail(err, rc, "finish the directories of a layer: %s",
                             mu_strerror(rc))

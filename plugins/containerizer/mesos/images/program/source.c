@@ -29,6 +29,7 @@ enum {
 struct img_source {
     struct img_http *http; /* NULL: the source is the layout */
     struct plug_repository *repository;
+    bool has_unused_login;
 };
 
 struct download {
@@ -40,7 +41,7 @@ struct download {
     /* The current attempt. */
     uint64_t skip_bytes;
     uint64_t retry_after_s;
-    bool may_pass;
+    bool may_pass, is_refused;
     int code;
     struct mu_error *err;
 };
@@ -65,6 +66,7 @@ int img_source_open(const char *name, struct img_source **out, struct mu_error *
     s->repository = plug_repository_create(
         img_http_host(s->http), name + (is_plain ? strlen(NAT_PLAIN_SOURCE) : 0),
         is_plain, login);
+    s->has_unused_login = strcmp(login, NAT_NO_AUTH) != 0;
     *out = s;
     return 0;
 }
@@ -103,6 +105,7 @@ static void on_download_done(void *arg, const struct mu_http_answer *answer)
     d->may_pass = status == 408 || status == 429 || status >= 500 ||
                   status == -ECONNRESET || status == MU_E_UNAVAILABLE ||
                   (status == -EHOSTUNREACH && d->is_archive);
+    d->is_refused = status == 401 || status == 403 || status == 404;
     if (status < 0) {
         d->code = mu_fail(d->err, status, "%s", answer->error_text);
         return;
@@ -118,6 +121,26 @@ static void on_download_done(void *arg, const struct mu_http_answer *answer)
                       status, mu_http_status_text(status), reason);
 }
 
+static void on_greeted(void *arg, const struct mu_http_answer *answer)
+{
+    (void)arg;
+    (void)answer; /* the next request shows whether the sign-in has helped */
+}
+
+/* Some registries ask for credentials only at their root. Returns true if this has led to
+ * a sign-in. */
+static bool sign_in_at_root(struct img_source *s)
+{
+    if (!s->has_unused_login || plug_repository_has_signed_in(s->repository)) {
+        return false;
+    }
+    s->has_unused_login = false;
+    (void)plug_repository_ask(
+        s->repository, &(struct plug_repository_ask){.method = "GET"}, on_greeted, NULL);
+    img_http_run(s->http);
+    return plug_repository_has_signed_in(s->repository);
+}
+
 static int download(struct download *d, const char *path)
 {
     for (int retries = 0;; retries++) {
@@ -128,13 +151,16 @@ static int download(struct download *d, const char *path)
                                                 .range = had_bytes > 0 ? range : NULL,
                                                 .on_data = on_download_data};
         d->code = 0;
-        d->may_pass = false;
+        d->may_pass = d->is_refused = false;
         d->retry_after_s = 0;
         (void)plug_repository_ask(d->s->repository, &ask, on_download_done, d); /* sent */
         img_http_run(d->s->http);
         retries = d->done_bytes > had_bytes ? 0 : retries;
+        if (d->is_refused && sign_in_at_root(d->s)) {
+            continue;
+        }
         if (!d->may_pass ||
-            retries == (d->is_archive ? ARCHIVE_RETRIES : DOCUMENT_RETRIES)) {
+            retries >= (d->is_archive ? ARCHIVE_RETRIES : DOCUMENT_RETRIES)) {
             return d->code;
         }
         (void)poll(NULL, 0, (FIRST_PAUSE_MS << retries) + (int)d->retry_after_s * 1000);

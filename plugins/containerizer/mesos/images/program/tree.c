@@ -240,7 +240,8 @@ static int copy_data(struct img_tree *t, struct archive *tar, int fd, off_t size
     off_t end = 0, flushed = 0;
     int status;
     while ((status = archive_read_data_block(tar, &data, &len, &offset)) == ARCHIVE_OK) {
-        int rc = spend(t, len);
+        /* Even one byte after a hole takes a block. */
+        int rc = spend(t, len + (offset != end ? ENTRY_BYTES : 0));
         if (rc < 0 || (rc = write_at(fd, data, len, offset)) < 0) {
             return rc;
         }
@@ -332,7 +333,10 @@ static int create(struct img_tree *t,
     mode_t type = archive_entry_filetype(entry);
     remember_own(t, path);
     if (archive_entry_hardlink(entry) != NULL) {
-        return make_hard_link(path, archive_entry_hardlink(entry));
+        /* libarchive would take the next entries for this one's data. */
+        return archive_entry_size(entry) > 0
+                   ? -EINVAL
+                   : make_hard_link(path, archive_entry_hardlink(entry));
     }
     int rc = type == S_IFDIR ? make_dir(t, path) : remove_tree(path);
     if (rc == 0 && type == S_IFREG) {
@@ -375,10 +379,12 @@ static int apply(struct img_tree *t,
 {
     int links = 0;
     int rc = strlen(path) >= PATH_MAX ? -ENAMETOOLONG : spend(t, ENTRY_BYTES);
+    bool is_whiteout = strncmp(strrchr(path, '/') + 1, WHITEOUT, strlen(WHITEOUT)) == 0;
     if (rc < 0 || (rc = make_parents(t, path, &links)) < 0) {
-        return rc;
+        /* A file that has replaced a directory hides the directory's files already. */
+        return is_whiteout && rc == -ENOTDIR ? 0 : rc;
     }
-    if (strncmp(strrchr(path, '/') + 1, WHITEOUT, strlen(WHITEOUT)) == 0) {
+    if (is_whiteout) {
         return apply_whiteout(t, path);
     }
     /* Some builders leave the whiteouts of overlayfs in their archives. */
