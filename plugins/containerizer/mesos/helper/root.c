@@ -321,6 +321,38 @@ static int check_system_directories(int root, struct nat_fault *fault)
     return 0;
 }
 
+/* Docker puts these entries above every image. Programs test for /.dockerenv to choose
+ * their data directory. The files in /etc replace links of the image, which would lead
+ * their mounts elsewhere. A directory of the image stays, as under Docker. */
+static int add_engine_files(int root, struct nat_fault *fault)
+{
+    static const struct {
+        const char *dir, *name;
+        const char *target; /* of a link; NULL: an empty file */
+    } rows[] = {{"/", ".dockerenv", NULL},
+                {"/etc/", "hosts", NULL},
+                {"/etc/", "hostname", NULL},
+                {"/etc/", "resolv.conf", NULL},
+                {"/etc/", "mtab", "/proc/mounts"}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const char *name = rows[i].name;
+        int dir = nat_inside_make(root, rows[i].dir, true);
+        int rc = dir < 0 ? -1 : 0;
+        if (rc == 0) {
+            (void)unlinkat(dir, name, 0); /* an entry that stays causes EEXIST below */
+            rc = rows[i].target != NULL ? symlinkat(rows[i].target, dir, name)
+                                        : mknodat(dir, name, S_IFREG | 0755, 0);
+        }
+        int err = rc < 0 ? errno : 0;
+        plug_close(dir);
+        if (err != 0 && err != EEXIST) {
+            return nat_fault_set(fault, err, "make the container's %s%s", rows[i].dir,
+                                 name);
+        }
+    }
+    return 0;
+}
+
 /* These counters show what other processes of the host do. */
 static int mask_throttling(int root, int null_fd, struct nat_fault *fault)
 {
@@ -349,7 +381,7 @@ static int reserve_console(int root, struct nat_fault *fault)
 static int
 furnish_as_docker(const struct nat_spec *spec, int root, struct nat_fault *fault)
 {
-    if (check_system_directories(root, fault) < 0 ||
+    if (check_system_directories(root, fault) < 0 || add_engine_files(root, fault) < 0 ||
         nat_mounts_prepare(spec, root, fault) < 0 || make_mounts(spec, root, fault) < 0 ||
         show_groups(spec, root, fault) < 0 || fill_dev(root, fault) < 0 ||
         (spec->window != 0 && reserve_console(root, fault) < 0) ||
