@@ -195,8 +195,15 @@ static void links_of_the_image_do_not_lead_to_the_host(void **state)
     close(fd);
     mu_auto_free char *made = mu_xasprintf("%s/made/here", dir);
     assert_int_equal(access(made, F_OK), 0);
-    assert_int_equal(nat_inside_make(root, "/dangling", true), -1);
-    assert_int_equal(nat_inside_make(root, "/dangling/below", false), -1);
+    /* So is the missing target of a link. */
+    link_in(dir, "relative", "up/also/missing");
+    close(nat_inside_make(root, "/dangling/below", false));
+    close(nat_inside_make(root, "/relative", true));
+    struct stat st;
+    assert_int_equal(fstatat(root, "no/such/place/below", &st, 0), 0);
+    assert_true(S_ISREG(st.st_mode));
+    assert_int_equal(fstatat(root, "also/missing", &st, 0), 0);
+    assert_true(S_ISDIR(st.st_mode));
     /* A file replaces a link. */
     link_in(dir, "etc/hosts", made);
     fd = nat_inside_create(root, "/etc", "hosts");

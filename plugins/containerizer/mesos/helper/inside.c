@@ -18,7 +18,7 @@ static int give_up(int fd, int err)
     return -1;
 }
 
-/* ---- for kernels without openat2() ---- */
+/* ---- resolving a path without openat2() ---- */
 
 #define LINKS_MAX 40 /* as in the kernel */
 
@@ -27,6 +27,7 @@ struct walk {
     char todo[PATH_MAX];
     char target[PATH_MAX]; /* of a link */
     int links;
+    bool may_be_missing; /* a missing part counts as a directory */
 };
 
 /* Replace the first len bytes of todo by the target of a link. */
@@ -75,8 +76,9 @@ static int step(struct walk *w, int root_fd)
             w->done[done_len] = '\0';
             return follow(w, len);
         }
-        if (errno != EINVAL) {
-            return errno; /* EINVAL only means "not a link" */
+        /* EINVAL only means "not a link". */
+        if (errno != EINVAL && (errno != ENOENT || !w->may_be_missing)) {
+            return errno;
         }
     }
     len += w->todo[len] == '/';
@@ -84,29 +86,7 @@ static int step(struct walk *w, int root_fd)
     return 0;
 }
 
-/* Open a path in which step() has found no link. A running container may have replaced a
- * directory by a link since then. So open one component at a time and follow no link.
- * This function overwrites the slashes in path. */
-static int open_without_links(int root_fd, char *path)
-{
-    int at = openat(root_fd, ".", O_PATH | O_CLOEXEC);
-    char *rest = NULL;
-    const char *name = strtok_r(path, "/", &rest);
-    while (at >= 0 && name != NULL) {
-        /* For a link, fd is the link itself, and the next openat() fails with ENOTDIR. */
-        int fd = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-        if (fd < 0) {
-            return give_up(at, errno);
-        }
-        close(at);
-        at = fd;
-        name = strtok_r(NULL, "/", &rest);
-    }
-    return at;
-}
-
-/* First resolve the links and ".." in the text of the path, then open the result. */
-int nat_inside_walk(int root_fd, const char *path)
+static int resolve(int root_fd, const char *path, bool may_be_missing, char out[PATH_MAX])
 {
     size_t len = strlen(path);
     struct walk *w = len < PATH_MAX ? calloc(1, sizeof(*w)) : NULL;
@@ -115,18 +95,59 @@ int nat_inside_walk(int root_fd, const char *path)
         return -1;
     }
     memcpy(w->todo, path, len + 1);
+    w->may_be_missing = may_be_missing;
     int err = 0;
     while (err == 0 && w->todo[0] != '\0') {
         err = step(w, root_fd);
     }
-    int fd = -1;
-    if (err == 0) {
-        fd = open_without_links(root_fd, w->done);
-        err = errno;
-    }
+    memcpy(out, w->done, strlen(w->done) + 1);
     free(w);
     errno = err;
-    return fd;
+    return err == 0 ? 0 : -1;
+}
+
+int nat_inside_resolve(int root_fd, const char *path, char out[PATH_MAX])
+{
+    return resolve(root_fd, path, true, out);
+}
+
+/* Open a path in which step() has found no link. A running container may have replaced a
+ * directory by a link since then. So open one component at a time and follow no link.
+ * Unless last_type is 0, missing parts are created, and the last part gets this type.
+ * This function overwrites the slashes in path. */
+static int open_without_links(int root_fd, char *path, mode_t last_type)
+{
+    int at = openat(root_fd, ".", O_PATH | O_CLOEXEC);
+    char *rest = NULL;
+    const char *name = strtok_r(path, "/", &rest);
+    while (at >= 0 && name != NULL) {
+        const char *next = strtok_r(NULL, "/", &rest);
+        if (last_type != 0) {
+            int rc = next != NULL || last_type == S_IFDIR
+                         ? mkdirat(at, name, 0755)
+                         : mknodat(at, name, S_IFREG | 0644, 0);
+            if (rc < 0 && errno != EEXIST) {
+                return give_up(at, errno);
+            }
+        }
+        /* For a link, fd is the link itself, and the next openat() fails with ENOTDIR. */
+        int fd = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0) {
+            return give_up(at, errno);
+        }
+        close(at);
+        at = fd;
+        name = next;
+    }
+    return at;
+}
+
+int nat_inside_walk(int root_fd, const char *path)
+{
+    char plain[PATH_MAX];
+    return resolve(root_fd, path, false, plain) < 0
+               ? -1
+               : open_without_links(root_fd, plain, 0);
 }
 
 /* ---- opening and creating ---- */
@@ -144,70 +165,17 @@ int nat_inside_open(int root_fd, const char *path)
     return (int)fd;
 }
 
-/* Create one missing entry, and open it. */
-static int make_entry(int parent, const char *name, bool is_dir)
-{
-    if (is_dir) {
-        if (mkdirat(parent, name, 0755) < 0 && errno != EEXIST) {
-            return -1;
-        }
-    } else {
-        int fd = openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-        if (fd >= 0) {
-            close(fd);
-        } else if (errno != EEXIST) {
-            return -1;
-        }
-    }
-    /* The entry may be a link whose target is missing. Do not follow it, because it could
-     * lead out of the container. If a directory is wanted, the call fails for such a
-     * link. If a file is wanted, the call opens the link itself. */
-    return openat(parent, name,
-                  O_PATH | O_NOFOLLOW | O_CLOEXEC | (is_dir ? O_DIRECTORY : 0));
-}
-
-/* Open the first len bytes of path. */
-static int open_start(int root_fd, const char *path, size_t len)
-{
-    char start[PATH_MAX];
-    if (len >= sizeof(start)) {
-        errno = ENAMETOOLONG;
-        return -1;
-    }
-    memcpy(start, path, len);
-    start[len] = '\0';
-    return nat_inside_open(root_fd, start);
-}
-
 int nat_inside_make(int root_fd, const char *path, bool is_dir)
 {
-    int at = nat_inside_open(root_fd, path);
-    if (at >= 0 || errno != ENOENT) {
-        return at;
+    int fd = nat_inside_open(root_fd, path);
+    if (fd >= 0 || errno != ENOENT) {
+        return fd;
     }
-    at = nat_inside_open(root_fd, "/");
-    const char *name = path + strspn(path, "/");
-    while (at >= 0 && name[0] != '\0') {
-        size_t len = strcspn(name, "/");
-        const char *next = name + len + strspn(name + len, "/");
-        char text[NAME_MAX + 1];
-        if (len >= sizeof(text)) {
-            return give_up(at, ENAMETOOLONG);
-        }
-        int fd = open_start(root_fd, path, (size_t)(name - path) + len);
-        if (fd < 0 && errno == ENOENT) {
-            memcpy(text, name, len);
-            text[len] = '\0';
-            fd = make_entry(at, text, is_dir || next[0] != '\0');
-        }
-        if (fd < 0) {
-            return give_up(at, errno);
-        }
-        close(at);
-        at = fd;
-        name = next;
+    char plain[PATH_MAX];
+    if (nat_inside_resolve(root_fd, path, plain) < 0) {
+        return -1;
     }
-    return at;
+    return open_without_links(root_fd, plain, is_dir ? S_IFDIR : S_IFREG);
 }
 
 int nat_inside_create(int root_fd, const char *dir, const char *name)

@@ -9,6 +9,7 @@
 #ifndef NAT_HELPER_INSIDE_H
 #define NAT_HELPER_INSIDE_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 /* Open the path with O_PATH. root_fd is the container's root directory. Returns a
@@ -17,8 +18,11 @@ int nat_inside_open(int root_fd, const char *path);
 /* The fallback of nat_inside_open() for kernels before 5.6, which do not have
  * openat2(). */
 int nat_inside_walk(int root_fd, const char *path);
-/* Like nat_inside_open(), but create the missing parts of the path. The last part becomes
- * a directory if is_dir is true, and an empty file otherwise. */
+/* Write the path without links, ".." and the leading slash. Its parts need not exist.
+ * Returns 0, or -1 with errno. */
+int nat_inside_resolve(int root_fd, const char *path, char out[PATH_MAX]);
+/* Like nat_inside_open(), but create the missing parts of the path, also behind a link.
+ * The last part becomes a directory if is_dir is true, and an empty file otherwise. */
 int nat_inside_make(int root_fd, const char *path, bool is_dir);
 /* Create the file `name` in `dir`, and return a descriptor for writing. An existing file
  * or link of that name is removed first. */

@@ -444,9 +444,10 @@ int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
 /* Return true if the part of the path that exists ends in the container's own layer. */
 static bool ends_in_layer(int root, const char *path)
 {
-    char part[PATH_MAX];
+    char plain[PATH_MAX], part[PATH_MAX];
     struct stat layer, st;
-    if (nat_join(part, sizeof(part), "", path) < 0) {
+    if (nat_inside_resolve(root, path, plain) < 0 ||
+        nat_join(part, sizeof(part), "", plain) < 0) {
         return false;
     }
     int fd;
