@@ -403,6 +403,18 @@ void nat_record_address(const struct nat_record *r, char out[NAT_ADDRESS_SIZE])
     }
 }
 
+bool nat_record_has_ipv6(const struct nat_record *r)
+{
+    const json_t *result = json_object_get(r->root, "result");
+    const json_t *list = json_object_get(result, "ips");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (strchr(text_of(json_array_get(list, i), "address"), ':') != NULL) {
+            return true;
+        }
+    }
+    return json_object_get(result, "ip6") != NULL;
+}
+
 const char *nat_record_gateway(const struct nat_record *r)
 {
     const json_t *list = json_object_get(json_object_get(r->root, "result"), "ips");

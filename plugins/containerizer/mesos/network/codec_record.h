@@ -73,6 +73,7 @@ bool nat_record_reason(const char *output, struct mu_error *out);
 
 /* The container's address, or "" if there is none, or none yet. */
 void nat_record_address(const struct nat_record *r, char out[NAT_ADDRESS_SIZE]);
+bool nat_record_has_ipv6(const struct nat_record *r);
 /* The gateway of the first address, or "". The record owns the result. */
 const char *nat_record_gateway(const struct nat_record *r);
 /* Append the content of resolv.conf. Returns false if the plugins name no servers. */

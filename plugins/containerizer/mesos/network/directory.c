@@ -19,6 +19,8 @@
 
 enum { RECORD_MAX = 4 * 1024 * 1024, NAMES_MAX = 64 * 1024 };
 
+#define OWN_PATH "/proc/thread-self/ns/net"
+
 static const char *const files[] = {"record", "new", "hosts", "hostname", "resolv.conf"};
 
 static int open_dir(const char *dir)
@@ -65,6 +67,31 @@ int nat_net_dir_make(const char *dir, const struct nat_record *r, struct mu_erro
     rc = nat_namespace_make(ns, err);
     free(ns);
     return rc;
+}
+
+/* Return to the agent's network namespace, because this thread does other work for the
+ * agent later. Switching back cannot fail, because it needs the same rights as leaving.
+ */
+static void return_to_agent(int own)
+{
+    if (setns(own, CLONE_NEWNET) < 0) {
+        abort();
+    }
+}
+
+void nat_net_dir_disable_ipv6(const char *dir)
+{
+    char *path = plug_format("%s/ns", dir);
+    int ns = open(path, O_RDONLY | O_CLOEXEC);
+    int own = open(OWN_PATH, O_RDONLY | O_CLOEXEC);
+    if (ns >= 0 && own >= 0 && setns(ns, CLONE_NEWNET) == 0) {
+        /* The kernel may lack IPv6, and /proc/sys may be read-only. */
+        (void)nat_write_file("/proc/sys/net/ipv6/conf/eth0/disable_ipv6", "1");
+        return_to_agent(own);
+    }
+    plug_close(own);
+    plug_close(ns);
+    free(path);
 }
 
 /* ---- names ---- */
@@ -138,8 +165,6 @@ int nat_net_dir_remove(const char *dir, struct mu_error *err)
                : 0;
 }
 
-#define OWN_PATH "/proc/thread-self/ns/net"
-
 static int make_and_mount(const char *path, int own)
 {
     if (unshare(CLONE_NEWNET) < 0) {
@@ -149,12 +174,7 @@ static int make_and_mount(const char *path, int own)
     if (rc == 0 && mount(OWN_PATH, path, NULL, MS_BIND, NULL) < 0) {
         rc = -errno;
     }
-    /* Return to the agent's network namespace, because this thread does other work for
-     * the agent later. Switching back cannot fail, because it needs the same rights as
-     * the unshare() above. */
-    if (setns(own, CLONE_NEWNET) < 0) {
-        abort();
-    }
+    return_to_agent(own);
     return rc;
 }
 

@@ -21,6 +21,9 @@
 /* Create the directory with the record and the namespace. The parent directory is
  * created, too, if it is missing. */
 int nat_net_dir_make(const char *dir, const struct nat_record *r, struct mu_error *err);
+/* Switch IPv6 off on the container's interface, as Docker does. With a link-local
+ * address there, glibc resolves "localhost" to ::1 first. */
+void nat_net_dir_disable_ipv6(const char *dir);
 /* Write the files for /etc, and write the record again. Call this function after the
  * plugins have created the network. `resolvers` is the text of resolv.conf. */
 int nat_net_dir_finish(const char *dir,

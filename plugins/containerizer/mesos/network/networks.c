@@ -341,6 +341,11 @@ static void finish(void *arg)
     }
     w->has_resolver = nat_record_resolvers(w->record, &text) ||
                       nat_resolvers_write(flag, w->name, of_task, &text);
+    /* On other kinds of networks, a router may assign an address later. */
+    if ((w->private_task != NULL || nat_record_is_host_bridge(w->record)) &&
+        !nat_record_has_ipv6(w->record)) {
+        nat_net_dir_disable_ipv6(w->dir);
+    }
     w->job_code = nat_net_dir_finish(w->dir, w->record, w->hostname, mu_buf_str(&text),
                                      &w->job_err);
     mu_buf_release(&text);
