@@ -125,7 +125,7 @@ def an_image_cannot_reach_the_host():
         check(output(task).startswith("1\n"), "the link is copied as a link", output(task))
         check([(p.name, p.read_text()) for p in outside.iterdir()] == [("kept", "kept")], "the host's directory is untouched")
         # The first process is muster-container. The container can open that file, but it is a sealed copy.
-        init = pathlib.Path(f"/proc/{first_process(task)}/status").read_text().split("PPid:")[1].split()[0]
+        init = first_process(task)
         check(str(pathlib.Path(f"/proc/{init}/exe").readlink()).startswith("/memfd:"), "the container sees no file of the host")
         # Root can change the mode of whatever it has open, so nothing of that may be shared.
         for name in ("fd/0", "root/proc/keys"):

@@ -466,7 +466,7 @@ _Noreturn void nat_child_exec(const struct nat_spec *spec, int fault_fd)
     bool is_confined_already = (spec->flags & NAT_DOCKER) != 0;
     if ((!is_confined_already &&
          (set_rlimits(spec, &fault) < 0 || confine_finish(spec, &fault) < 0)) ||
-        ((spec->flags & NAT_INIT) != 0 && nat_init_fork(fault_fd, &fault) < 0)) {
+        ((spec->flags & NAT_INIT) != 0 && nat_init_fork(spec, fault_fd, &fault) < 0)) {
         nat_child_fail(fault_fd, &fault);
     }
     environ = spec->envp; /* execvp searches the PATH in this environment */

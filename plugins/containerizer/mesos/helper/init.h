@@ -3,10 +3,10 @@
 #ifndef NAT_HELPER_INIT_H
 #define NAT_HELPER_INIT_H
 
-#include "fault.h"
+#include "spec.h"
 
 /* Fork, and return 0 in the child. The parent closes fault_fd and never returns. Call
  * this function in a confined process, because the container can inspect the parent. */
-int nat_init_fork(int fault_fd, struct nat_fault *fault);
+int nat_init_fork(const struct nat_spec *spec, int fault_fd, struct nat_fault *fault);
 
 #endif
