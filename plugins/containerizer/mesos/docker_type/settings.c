@@ -438,9 +438,7 @@ int nat_docker_find_user(const struct nat_docker *docker,
     /* Otherwise a setgid program would let the user shed its own group. */
     add_user_group(&found, found.gid);
     found.must_switch = true;
-    if (found.home[0] == '\0') {
-        memcpy(found.home, "/", 2);
-    }
+    found.home[0] = '\0'; /* the helper looks it up after the mounts */
     *out = found;
     return 0;
 }

@@ -7,9 +7,11 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <linux/securebits.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -364,6 +366,64 @@ static int replace_host_null(struct nat_fault *fault)
     return 0;
 }
 
+/* Return the place of a variable in the environment, or else the next free place. */
+static char **place_of_variable(const struct nat_spec *spec, const char *prefix)
+{
+    char **at = spec->envp;
+    while (*at != NULL && strncmp(*at, prefix, strlen(prefix)) != 0) {
+        at++;
+    }
+    return at;
+}
+
+/* The container chooses what /etc/passwd is. So open no device or FIFO, and read no more
+ * than the file's size, which is 0 for the kernel's files. The memory is freed by the
+ * exec. */
+static FILE *open_passwd(void)
+{
+    enum { SIZE_MAX_BYTES = 4 << 20 };
+    struct stat st;
+    if (stat("/etc/passwd", &st) < 0 || !S_ISREG(st.st_mode) || st.st_size == 0 ||
+        st.st_size > SIZE_MAX_BYTES) {
+        return NULL;
+    }
+    int fd = open("/etc/passwd", O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    char *text = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE,
+                      MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    ssize_t len =
+        fd < 0 || text == MAP_FAILED ? -1 : plug_read_fd(fd, text, (size_t)st.st_size);
+    plug_close(fd);
+    return len > 0 ? fmemopen(text, (size_t)len, "r") : NULL;
+}
+
+#define HOME_IS "HOME="
+
+/* As under Docker, a missing or empty HOME comes from the file that the program sees,
+ * which may be mounted. */
+static void add_home(const struct nat_spec *spec)
+{
+    static char variable[sizeof(HOME_IS) + PATH_MAX] = HOME_IS "/";
+    char **place = place_of_variable(spec, HOME_IS);
+    if (*place != NULL && strcmp(*place, HOME_IS) != 0) {
+        return;
+    }
+    *place = variable;
+    FILE *f = open_passwd();
+    if (f == NULL) {
+        return;
+    }
+    char line[4 * PATH_MAX];
+    struct passwd entry, *e = NULL;
+    while (fgetpwent_r(f, &entry, line, sizeof(line), &e) == 0) {
+        if (e->pw_uid == spec->uid && e->pw_dir != NULL) {
+            (void)snprintf(variable, sizeof(variable), HOME_IS "%s",
+                           e->pw_dir); /* no path is longer */
+            break;
+        }
+    }
+    (void)fclose(f); /* it was only read */
+}
+
 int nat_child_prepare_docker(const struct nat_spec *spec,
                              const struct nat_spec *first,
                              bool is_in_v2,
@@ -389,6 +449,7 @@ int nat_child_prepare_docker(const struct nat_spec *spec,
         return -1;
     }
     nat_terminal_reopen();
+    add_home(spec);
     /* As under Docker, the user need not have access to its working directory. */
     if (nat_child_go(spec, fault) < 0 || limit_files(spec, fault) < 0 ||
         raise_rlimits(spec, fault) < 0 || confine_begin(spec, fault) < 0 ||
@@ -444,13 +505,9 @@ static bool is_script(const char *path)
 static void add_hostname(const struct nat_spec *spec, char *entry, size_t size)
 {
     const size_t len = sizeof(HOSTNAME_IS) - 1;
-    for (size_t i = 0; i < spec->envc; i++) {
-        if (strncmp(spec->envp[i], HOSTNAME_IS, len) == 0) {
-            return;
-        }
-    }
-    if (gethostname(entry + len, size - len) == 0) {
-        spec->envp[spec->envc] = entry;
+    char **place = place_of_variable(spec, HOSTNAME_IS);
+    if (*place == NULL && gethostname(entry + len, size - len) == 0) {
+        *place = entry;
     }
 }
 

@@ -31,8 +31,8 @@ static int count_fields(const struct nat_frame *frame, struct counts *n)
 static bool allocate(struct nat_spec *s, const struct counts *n)
 {
     /* argv and envp each end with NULL, so they have one element more. envp also has room
-     * for HOSTNAME (child.c). */
-    size_t pointers = (n->args + 1 + n->envs + 2 + n->directories) * sizeof(char *);
+     * for HOME and HOSTNAME (child.c). */
+    size_t pointers = (n->args + 1 + n->envs + 3 + n->directories) * sizeof(char *);
     size_t settings = n->settings * sizeof(struct nat_setting);
     size_t volumes = n->volumes * sizeof(struct nat_volume);
     char *at = calloc(1, pointers + settings + volumes + n->groups * sizeof(gid_t));
@@ -42,7 +42,7 @@ static bool allocate(struct nat_spec *s, const struct counts *n)
     s->block = at;
     s->argv = (char **)s->block;
     s->envp = s->argv + n->args + 1;
-    s->directories = s->envp + n->envs + 2;
+    s->directories = s->envp + n->envs + 3;
     s->settings = (struct nat_setting *)(void *)(at + pointers);
     s->volumes = (struct nat_volume *)(void *)(at + pointers + settings);
     s->groups = (gid_t *)(void *)(at + pointers + settings + volumes);

@@ -43,7 +43,7 @@ struct nat_spec {
     char *oom_score;              /* may be NULL */
     uint32_t flags;               /* enum nat_spec_flags */
     char **argv, **envp;          /* end with NULL */
-    size_t argc, envc;            /* envp has room for one more variable */
+    size_t argc, envc;            /* envp has room for two more variables */
     char *layers[NAT_LAYERS_MAX]; /* NAT_KEY_LOWER */
     size_t layer_count;
     char **directories;

@@ -125,7 +125,7 @@ bool nat_rootfs_encode(const struct nat_rootfs *r,
     for (size_t i = 0; i < r->env.count; i++) {
         put_variable(r->env.v[i].key, r->env.v[i].value, out);
     }
-    if (mu_pairs_get(&r->env, "HOME") == NULL) {
+    if (user->home[0] != '\0' && mu_pairs_get(&r->env, "HOME") == NULL) {
         put_variable("HOME", user->home, out);
     }
     return nat_out_end(out);
