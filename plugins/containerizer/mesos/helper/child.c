@@ -276,7 +276,7 @@ int nat_child_prepare(const struct nat_spec *spec, bool is_in_v2, struct nat_fau
         nat_inherited_reset_own(spec->oom_score);
     }
     /* Entering the cgroups needs root's rights, so do it before switching the user. */
-    int rc = nat_groups_enter(spec, is_in_v2, fault);
+    int rc = nat_groups_enter(spec, is_in_v2, 0, fault);
     if (rc == 0) {
         /* From here on, all paths are those of the container. */
         rc = nat_root_enter(spec, fault);
@@ -436,7 +436,8 @@ int nat_child_prepare_docker(const struct nat_spec *spec,
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL);
     nat_inherited_reset_own(spec->oom_score);
     int apparmor_fd = open_apparmor(spec);
-    if (nat_groups_enter(spec, is_in_v2, fault) < 0 ||
+    pid_t first_pid = first != NULL ? (pid_t)first->pid : 0;
+    if (nat_groups_enter(spec, is_in_v2, first_pid, fault) < 0 ||
         (first != NULL ? nat_enter_join(first, &must_fork, fault)
                        : nat_root_enter(spec, fault)) < 0) {
         return -1;

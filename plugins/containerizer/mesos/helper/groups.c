@@ -81,7 +81,32 @@ static int enter(const char *path, bool is_v2)
     return rc < 0 ? rc : nat_write_file(file, "0");
 }
 
-int nat_groups_enter(const struct nat_spec *spec, bool is_in_v2, struct nat_fault *fault)
+/* A v2 group that has enabled controllers for its children refuses processes. systemd
+ * and Docker in Docker do that. So enter the group to which the first process has moved.
+ * Only the part after the container's own name is taken, so the result lies below `top`.
+ */
+static int enter_beside(const char *top, pid_t first)
+{
+    char path[PATH_MAX], own[NAME_MAX + 3], text[2 * PATH_MAX];
+    (void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)first); /* fits */
+    (void)snprintf(own, sizeof(own), "%s/", strrchr(top, '/'));        /* fits */
+    text[0] = '\n';
+    char *line = plug_read_file(AT_FDCWD, path, text + 1, sizeof(text) - 1) > 0
+                     ? strstr(text, "\n0::")
+                     : NULL;
+    char *below = line != NULL ? strstr(line, own) : NULL; /* v2 has the last line */
+    if (below == NULL) {
+        return -EBUSY;
+    }
+    below[strcspn(below, "\n")] = '\0';
+    int rc = nat_join(path, sizeof(path), top, below + strlen(own));
+    return rc < 0 ? rc : enter(path, true);
+}
+
+int nat_groups_enter(const struct nat_spec *spec,
+                     bool is_in_v2,
+                     pid_t first,
+                     struct nat_fault *fault)
 {
     for (size_t i = 0; i < spec->cgroup_count; i++) {
         const struct nat_cgroup *c = &spec->cgroups[i];
@@ -92,6 +117,9 @@ int nat_groups_enter(const struct nat_spec *spec, bool is_in_v2, struct nat_faul
             continue;
         }
         int rc = enter(c->path, is_v2);
+        if (rc == -EBUSY && is_v2 && first > 0) {
+            rc = enter_beside(c->path, first);
+        }
         if (rc < 0) {
             return nat_fault_set(fault, -rc, "enter cgroup '%s'", c->path);
         }

@@ -11,8 +11,12 @@
  * container. */
 int nat_groups_make(const struct nat_spec *spec, struct nat_fault *fault);
 /* Move the calling process into all groups. The process must have a single thread. If
- * is_in_v2 is true, the process is in its v2 group already. */
-int nat_groups_enter(const struct nat_spec *spec, bool is_in_v2, struct nat_fault *fault);
+ * is_in_v2 is true, the process is in its v2 group already. `first` is the container's
+ * first process, or 0. */
+int nat_groups_enter(const struct nat_spec *spec,
+                     bool is_in_v2,
+                     pid_t first,
+                     struct nat_fault *fault);
 /* Move the supervisor out of the agent's own groups, so that a service manager that kills
  * the agent's group does not kill tasks. is_v2 selects the groups of v2 or of v1. */
 int nat_groups_leave(const struct nat_spec *spec, bool is_v2, struct nat_fault *fault);
