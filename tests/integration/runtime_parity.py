@@ -3,6 +3,7 @@ import contextlib
 import difflib
 import functools
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -14,7 +15,7 @@ from cluster import Failed, check, main, wait
 from docker_and_native import prepare_host, run_beside, script
 from parity_table import ONLY_NATIVE, TASKS
 from registry import entry
-from seccomp_filters import allowed_calls
+from seccomp_filters import AARCH64, X86_64, allowed_calls
 
 
 def rows_of(text):
@@ -43,7 +44,7 @@ def observe(containerizer):
             container = {**app.pop("container", {}), "docker": {"image": image, "parameters": parameters}}
             c.create(name, "DOCKER", image, container, env={"ROWS": script(with_answers(rows))}, **app)
         tasks = {name: c.started(f"{name}-docker", "ready") for name in chosen}
-        calls = {name: allowed_calls(first_process(tasks[name])) for name in ("plain", "admin")}
+        calls = {name: allowed_calls(first_process(tasks[name])) for name in ("plain", "admin") if containerizer == "native"}
         if containerizer == "native":  # the next agent must confine further programs in the same way
             c.processes[1].kill()
             c.processes[1].start()
@@ -88,11 +89,16 @@ def a_program_sees_the_same():
     check_equal(docker, native, {name: rows for name, (*_, rows) in TASKS.items()})
 
 
-def the_same_system_calls_are_allowed():
-    (_, docker), (_, native) = both()
-    for name, allowed in docker.items():
-        check(allowed == native[name], f"the filters of {name} differ", sorted(allowed ^ native[name])[:20])
-    check(set() < docker["plain"] < docker["admin"], "a filter was read, and a capability widens it")
+def the_system_calls_of_a_current_docker_are_allowed():
+    """This engine may be old. whole_view.py compares all calls with a current one."""
+    _, (_, native) = both()
+    arch, socket = (AARCH64, 198) if os.uname().machine == "aarch64" else (X86_64, 41)
+    rows = {"io_uring_setup": (425, 0, False), "io_uring_enter": (426, 0, False), "io_uring_register": (427, 0, False),
+            "AF_ALG": (socket, 38, False), "AF_ALG with upper bits": (socket, 1 << 32 | 38, False), "AF_VSOCK": (socket, 40, False), "AF_ATMPVC": (socket, 8, True),
+            "cachestat": (451, 0, True), "fchmodat2": (452, 0, True), "futex_wait": (455, 0, True), "mseal": (462, 0, True), "removexattrat": (466, 0, True)}
+    wrong = [(task, name) for task, allowed in native.items() for name, (number, argument, is_allowed) in rows.items() if ((arch, number, argument) in allowed) != is_allowed]
+    check(not wrong, "the filters differ from Docker's", wrong)
+    check(native["plain"] < native["admin"], "a capability widens the filter")
 
 
 def refusal(c, name, image, **container):
@@ -203,5 +209,5 @@ def a_required_source_is_not_created():
 
 
 if __name__ == "__main__":
-    main(a_program_sees_the_same, the_same_system_calls_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another,
+    main(a_program_sees_the_same, the_system_calls_of_a_current_docker_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another,
          a_volume_of_the_image_is_part_of_the_persistent_one, a_required_source_is_not_created)

@@ -8,7 +8,7 @@ WAIT_FOR_ALL = 0x40000000
 ALLOW = 0x7fff0000
 X86_64, I386, AARCH64, ARM = 0xc000003e, 0x40000003, 0xc00000b7, 0x40000028
 # Values that Docker's profile tells apart in the first argument: personalities, socket families, and flags of clone().
-ARGUMENTS = (0, 8, 40, 0x20000, 0x40000, 0x10000000, 0x20000000, 0x40000000, 0xffffffff)
+ARGUMENTS = (0, 8, 38, 40, 0x20000, 0x40000, 0x10000000, 0x20000000, 0x40000000, 0xffffffff, 1 << 32 | 38)
 
 
 def filters_of(pid):

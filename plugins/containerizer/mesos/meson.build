@@ -90,14 +90,7 @@ if dep_seccomp.found()
 else
     warning('libseccomp 2.5 is missing, so native tasks cannot have a seccomp profile. Install libseccomp-dev')
 endif
-docker_profile = '/dev/null'
-foreach path : dep_seccomp.found() ? get_option('docker_seccomp_profile') : []
-    docker_profile = docker_profile == '/dev/null' and fs.is_file(path) ? path : docker_profile
-endforeach
-if docker_profile == '/dev/null'
-    warning('Docker\'s seccomp profile is missing, so native containers cannot run the type DOCKER. Run scripts/install-packages build, or set -Ddocker_seccomp_profile')
-endif
-docker_profile_header = custom_target(output: 'docker_seccomp_profile.h', capture: true,
-    command: [find_program('docker_type/embed-profile'), docker_profile], depend_files: docker_profile == '/dev/null' ? [] : docker_profile)
+docker_profile_header = custom_target(input: 'docker_type/seccomp.json', output: 'docker_seccomp_profile.h', capture: true,
+    command: [find_program('docker_type/embed-profile'), '@INPUT@'])
 native_deps += declare_dependency(sources: docker_profile_header)
 plugin_list += {'containerizer_mesos': {'sources': native_sources, 'deps': native_deps}}

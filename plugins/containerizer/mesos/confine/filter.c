@@ -398,7 +398,17 @@ int nat_filter_make(const struct nat_profile *p,
     return rc;
 }
 
+bool nat_filter_is_built(void)
+{
+    return true;
+}
+
 #else
+
+bool nat_filter_is_built(void)
+{
+    return false;
+}
 
 int nat_filter_make(const struct nat_profile *p,
                     uint64_t capabilities,

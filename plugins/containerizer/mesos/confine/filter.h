@@ -12,6 +12,8 @@ struct nat_filter { /* an array of struct sock_filter */
     char unknown[256];
 };
 
+/* Return false in a build without libseccomp. */
+bool nat_filter_is_built(void);
 /* Build the filter. `capabilities` is the set that tasks may have. It is needed because
  * some rules apply only if tasks have a certain capability, and others only if they lack
  * it. As under Docker, a profile that refuses calls by default answers ENOSYS to calls

@@ -16,6 +16,9 @@ static const char rules[] =
     "profile " NAT_APPARMOR_PROFILE " flags=(attach_disconnected,mediate_deleted) {\n"
     "  file, capability, network, unix, umount,\n"
     "  deny mount,\n"
+    /* seccomp cannot see the family in the socketcall() of 32-bit programs. */
+    "  deny network alg,\n"
+    "  deny network vsock,\n"
     "  signal (receive) peer=unconfined,\n"
     "  signal peer=" NAT_APPARMOR_PROFILE ",\n"
     "  ptrace peer=" NAT_APPARMOR_PROFILE ",\n"

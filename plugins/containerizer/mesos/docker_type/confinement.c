@@ -75,8 +75,8 @@ static const char *find_obstacle(const struct nat_instance *n)
     if (!n->has_namespaces) {
         return "an agent that runs as root, and not with --launcher=posix";
     }
-    if (nat_seccomp_profile[0] == '\0') {
-        return "a build of Muster with libseccomp and with Docker's seccomp profile";
+    if (!nat_filter_is_built()) {
+        return "a build of Muster with libseccomp";
     }
     if (!nat_confinement_has_mount_calls() || !can_filter_calls()) {
         return "Linux 5.12 or newer with seccomp, and the permission to mount";
@@ -210,10 +210,10 @@ int nat_confinement_find_mesos(struct nat_confinement *c,
     if (nat_rights_name_profile(task)) {
         return 0;
     }
-    if (nat_seccomp_profile[0] == '\0') {
+    if (!nat_filter_is_built()) {
         return mu_fail(err, MU_E_UNSUPPORTED,
-                       "the task needs a build of Muster with libseccomp and with "
-                       "Docker's seccomp profile, or 'seccomp' in its linuxInfo");
+                       "the task needs a build of Muster with libseccomp, or 'seccomp' "
+                       "in its linuxInfo");
     }
     /* The operator's profile applies in addition. A task may name a larger bounding set
      * than it can ever use, so only its effective capabilities allow more calls. */
