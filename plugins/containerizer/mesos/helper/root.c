@@ -444,10 +444,9 @@ int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
 /* Return true if the part of the path that exists ends in the container's own layer. */
 static bool ends_in_layer(int root, const char *path)
 {
-    char plain[PATH_MAX], part[PATH_MAX];
+    char part[1 + PATH_MAX] = "/";
     struct stat layer, st;
-    if (nat_inside_resolve(root, path, plain) < 0 ||
-        nat_join(part, sizeof(part), "", plain) < 0) {
+    if (nat_inside_resolve(root, path, part + 1) < 0) {
         return false;
     }
     int fd;
