@@ -87,7 +87,7 @@ static int enter(const char *path, bool is_v2)
  */
 static int enter_beside(const char *top, pid_t first)
 {
-    char path[PATH_MAX], own[NAME_MAX + 3], text[2 * PATH_MAX];
+    static char path[PATH_MAX], own[NAME_MAX + 3], text[2 * PATH_MAX];
     (void)snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)first); /* fits */
     (void)snprintf(own, sizeof(own), "%s/", strrchr(top, '/'));        /* fits */
     text[0] = '\n';
