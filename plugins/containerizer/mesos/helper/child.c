@@ -412,7 +412,7 @@ static void add_home(const struct nat_spec *spec)
     if (f == NULL) {
         return;
     }
-    char line[4 * PATH_MAX];
+    static char line[4 * PATH_MAX];
     struct passwd entry, *e = NULL;
     while (fgetpwent_r(f, &entry, line, sizeof(line), &e) == 0) {
         if (e->pw_uid == spec->uid && e->pw_dir != NULL) {
