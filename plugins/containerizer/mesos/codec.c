@@ -154,20 +154,22 @@ static void put_groups(const struct nat_launch *l, struct nat_out *out)
 {
     struct nat_group_list groups;
     nat_cgroups_of(l->layout, l->id, &groups);
+    if (l->rootfs != NULL) {
+        nat_cgroups_add_image(l->layout, l->id, &groups);
+    }
     if (l->docker_limits != NULL) {
         nat_cgroups_add_docker(l->layout, l->id, &groups);
     }
     for (size_t i = 0; i < groups.count; i++) {
-        uint8_t flags = (uint8_t)((groups.v[i].is_v2 ? NAT_CGROUP_V2 : 0u) |
-                                  (groups.v[i].has_memory ? NAT_CGROUP_MEMORY : 0u) |
-                                  (groups.v[i].has_devices ? NAT_CGROUP_DEVICES : 0u));
+        uint8_t flags =
+            (uint8_t)((groups.v[i].is_v2 ? NAT_CGROUP_V2 : 0u) |
+                      (groups.v[i].has_memory ? NAT_CGROUP_MEMORY : 0u) |
+                      (strcmp(groups.v[i].name, "cpuset") == 0 ? NAT_CGROUP_CPUSET : 0u) |
+                      (groups.v[i].has_devices ? NAT_CGROUP_DEVICES : 0u));
         nat_out_pair(out, NAT_KEY_CGROUP, &flags, groups.v[i].path, NULL);
         if (l->rootfs != NULL) {
             nat_out_pair(out, NAT_KEY_VIEW, NULL, groups.v[i].name, groups.v[i].path);
         }
-    }
-    if (l->rootfs != NULL && groups.count > 0 && l->layout->cpuset[0] != '\0') {
-        nat_out_pair(out, NAT_KEY_VIEW, NULL, "cpuset", l->layout->cpuset);
     }
     struct mu_pairs settings = {0};
     if (l->docker_limits != NULL) {

@@ -85,7 +85,7 @@ char *kit_cgroup(const char *controller, const char *name)
     return mu_xasprintf("/sys/fs/cgroup/%s/%s/%s", controller, kit_cgroup_root(), name);
 }
 
-static const char *const controllers[] = {"cpu",     "cpuacct", "memory",
+static const char *const controllers[] = {"cpu",     "cpuacct", "memory", "cpuset",
                                           "systemd", "unified", "."};
 
 /* Remove the root cgroups. The removal fails while they contain containers, so it

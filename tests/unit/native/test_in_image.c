@@ -135,6 +135,8 @@ static void container_sees_its_own_cgroups_read_only(void **state)
         "if [ -f memory.max ]; then cat memory.max; grep -c '^0::/$' /proc/self/cgroup; "
         "else cat memory/memory.limit_in_bytes; "
         "ls cpu/cpu.shares cpuacct/cpuacct.usage cpuset/tasks > /dev/null; "
+        "find cpuset -mindepth 1 -type d; grep -qx $$ cpuset/tasks || echo outside; "
+        "grep -q ':cpuset:.*/c1$' /proc/self/cgroup || echo shared; "
         "grep -c \" $(grep :memory: /proc/self/cgroup | cut -d: -f3) $PWD/memory \" "
         "/proc/self/mountinfo; fi; grep \" $PWD\" /proc/mounts | grep -c ' rw' || true");
     assert_string_equal(output_of(*state, t), "67108864\n1\n0\n");

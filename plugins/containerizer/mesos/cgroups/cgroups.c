@@ -128,13 +128,17 @@ static void find_cpuset(const struct nat_cgroups_config *config, struct nat_layo
     char top[sizeof(out->cpuset)];
     own_group("cpuset", own);
     if (nat_join(top, sizeof(top), config->hierarchy, "cpuset") < 0 ||
-        !exists(top, "cgroup.procs")) {
+        !exists(top, "cgroup.procs") || access(top, W_OK) < 0) {
         return;
     }
     /* An agent in a container may see its own group at the top. */
-    if (!exists(top, own) || nat_join(out->cpuset, sizeof(out->cpuset), top, own) < 0) {
-        memcpy(out->cpuset, top, sizeof(top));
+    char parent[sizeof(top)];
+    if (own[0] == '\0' || !exists(top, own) ||
+        nat_join(parent, sizeof(parent), top, own) < 0) {
+        memcpy(parent, top, sizeof(top));
     }
+    /* If the path does not fit, it is "". */
+    (void)nat_join(out->cpuset, sizeof(out->cpuset), parent, config->root);
 }
 
 /* Name the root group of a v1 hierarchy that this agent may write, or leave `out` empty.
@@ -148,6 +152,44 @@ name_v1(const struct nat_cgroups_config *config, const char *controller, char *o
         /* If the path does not fit, it is "". */
         (void)nat_join(out, sizeof(((struct nat_layout *)NULL)->pids), dir, config->root);
     }
+}
+
+static bool is_other_hierarchy(const char *top, const struct dirent *e)
+{
+    static const char *const known[] = {"cpu",    "cpuacct", "memory",
+                                        "cpuset", "devices", "pids"};
+    char dir[NAT_CGROUP_PATH_MAX], other[NAT_CGROUP_PATH_MAX];
+    /* Only v1 has the file "tasks". */
+    if (e->d_type != DT_DIR || e->d_name[0] == '.' ||
+        nat_join(dir, sizeof(dir), top, e->d_name) < 0 || !exists(dir, "tasks")) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+        if (nat_join(other, sizeof(other), top, known[i]) == 0 &&
+            is_same_file(dir, other)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void find_others(const struct nat_cgroups_config *config, struct nat_layout *out)
+{
+    DIR *dir = opendir(config->hierarchy);
+    if (dir == NULL) {
+        return;
+    }
+    const struct dirent *e;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
+    while (out->other_count < NAT_OTHER_HIERARCHIES_MAX && (e = readdir(dir)) != NULL) {
+        size_t size = strlen(e->d_name) + 1;
+        if (size <= sizeof(out->others[0].name) &&
+            is_other_hierarchy(config->hierarchy, e)) {
+            memcpy(out->others[out->other_count].name, e->d_name, size);
+            name_v1(config, e->d_name, out->others[out->other_count++].parent);
+        }
+    }
+    (void)closedir(dir); /* it was only read */
 }
 
 static void detect_v1(const struct nat_cgroups_config *config,
@@ -165,6 +207,7 @@ static void detect_v1(const struct nat_cgroups_config *config,
         out->has_joint_cpu = true;
     }
     find_cpuset(config, out);
+    find_others(config, out);
     name_v1(config, "devices", out->devices);
     name_v1(config, "pids", out->pids);
     out->has_pids = out->pids[0] != '\0';
@@ -405,10 +448,22 @@ void nat_cgroups_of(const struct nat_layout *layout,
     add_group(out, layout->memory, id, "memory", true);
 }
 
+void nat_cgroups_add_image(const struct nat_layout *layout,
+                           const char *id,
+                           struct nat_group_list *io)
+{
+    if (io->count > 0) {
+        add_group(io, layout->cpuset, id, "cpuset", false);
+    }
+}
+
 void nat_cgroups_add_docker(const struct nat_layout *layout,
                             const char *id,
                             struct nat_group_list *io)
 {
+    for (size_t i = 0; i < layout->other_count; i++) {
+        add_group(io, layout->others[i].parent, id, layout->others[i].name, false);
+    }
     add_group(io, layout->pids, id, "pids", false);
     add_group(io, layout->devices, id, "devices", false);
     /* With v2, the only group is the last one too. */

@@ -45,12 +45,16 @@ struct nat_group_list {
         char path[NAT_CGROUP_PATH_MAX];
         const char *name; /* of the hierarchy, such as "memory"; "" for v2 */
         bool is_v2, has_memory, has_devices;
-    } v[6];
+    } v[6 + NAT_OTHER_HIERARCHIES_MAX];
     size_t count;
 };
 void nat_cgroups_of(const struct nat_layout *layout,
                     const char *id,
                     struct nat_group_list *out);
+/* Append the further group of a container with an image. */
+void nat_cgroups_add_image(const struct nat_layout *layout,
+                           const char *id,
+                           struct nat_group_list *io);
 /* Append the further groups of a container of the type DOCKER. */
 void nat_cgroups_add_docker(const struct nat_layout *layout,
                             const char *id,

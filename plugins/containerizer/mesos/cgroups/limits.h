@@ -15,6 +15,7 @@
 #include "containers/docker/description.h"
 
 #define NAT_MEMORY_MIN_BYTES (INT64_C(32) << 20)
+#define NAT_OTHER_HIERARCHIES_MAX 9
 
 /* The paths of this host's cgroups. A path is empty if the group is missing, or the agent
  * may not use it. */
@@ -30,12 +31,18 @@ struct nat_layout {
      * supervisor survives when a service manager kills all processes in the agent's
      * group. A path is empty if the agent is in no such group. */
     char leave_v1[256], leave_v2[256];
-    /* v1: the agent's own group in the hierarchy cpuset. Containers stay in that group.
-     */
+    /* v1: the parent of the groups of containers with an image. It lies below the agent's
+     * own group, so containers use only the agent's CPUs. */
     char cpuset[256];
     /* v1: parents of further groups, which only containers of the type DOCKER have. The
      * first such container creates the parents. */
     char devices[256], pids[256];
+    /* The same for the hierarchies in which Muster sets nothing. systemd and Docker in
+     * Docker need them. */
+    struct {
+        char name[32], parent[256];
+    } others[NAT_OTHER_HIERARCHIES_MAX];
+    size_t other_count;
     bool has_joint_cpu; /* v1: cpu and cpuacct are one hierarchy */
 };
 

@@ -46,6 +46,34 @@ static int make_group(char *path)
     return rc;
 }
 
+/* A new group of the v1 hierarchy cpuset takes no process until it has CPUs and memory
+ * nodes. Give it those of its parent, which may be new too. The top group always has
+ * some. */
+static int inherit(char *dir, const char *name, char *value, size_t size)
+{
+    char path[PATH_MAX];
+    int rc = nat_join(path, sizeof(path), dir, name);
+    long len = rc < 0 ? rc : plug_read_file(AT_FDCWD, path, value, size);
+    char *slash = strrchr(dir, '/');
+    if (len < 0 || len > 1 || slash == NULL) {
+        return len < 0 ? (int)len : 0;
+    }
+    *slash = '\0';
+    rc = inherit(dir, name, value, size);
+    *slash = '/';
+    return rc < 0 ? rc : nat_write_file(path, value);
+}
+
+static int fill_cpuset(char *dir, struct nat_fault *fault)
+{
+    char value[4096];
+    int rc = inherit(dir, "cpuset.cpus", value, sizeof(value));
+    if (rc == 0) {
+        rc = inherit(dir, "cpuset.mems", value, sizeof(value));
+    }
+    return rc < 0 ? nat_fault_set(fault, -rc, "give CPUs to cgroup '%s'", dir) : 0;
+}
+
 int nat_groups_make(const struct nat_spec *spec, struct nat_fault *fault)
 {
     size_t made = 0;
@@ -55,6 +83,11 @@ int nat_groups_make(const struct nat_spec *spec, struct nat_fault *fault)
         if (rc < 0) {
             rc = nat_fault_set(fault, -rc, "make cgroup '%s'", spec->cgroups[made].path);
             break;
+        }
+    }
+    for (size_t i = 0; rc == 0 && i < spec->cgroup_count; i++) {
+        if ((spec->cgroups[i].flags & NAT_CGROUP_CPUSET) != 0) {
+            rc = fill_cpuset(spec->cgroups[i].path, fault);
         }
     }
     /* Write the limits before the first process enters the groups. */

@@ -83,7 +83,7 @@ static bool take_pair(struct nat_spec *s, const struct nat_field *f)
 static bool take_view(struct nat_spec *s, const struct nat_field *f)
 {
     char *path = nat_field_second(f, 0);
-    if (path == NULL || s->view_count == NAT_VIEWS_MAX) {
+    if (path == NULL || s->view_count == NAT_CGROUPS_MAX) {
         return false;
     }
     s->views[s->view_count++] = (struct nat_view){.name = f->data, .path = path};

@@ -13,7 +13,6 @@
 
 #define NAT_CGROUPS_MAX 16
 #define NAT_LEAVES_MAX 4
-#define NAT_VIEWS_MAX 6
 #define NAT_RLIMITS_MAX 16
 #define NAT_LAYERS_MAX 127
 
@@ -57,7 +56,7 @@ struct nat_spec {
     size_t cgroup_count;
     struct nat_cgroup leaves[NAT_LEAVES_MAX];
     size_t leave_count;
-    struct nat_view views[NAT_VIEWS_MAX];
+    struct nat_view views[NAT_CGROUPS_MAX];
     size_t view_count;
     struct nat_rlimit rlimits[NAT_RLIMITS_MAX];
     size_t rlimit_count;

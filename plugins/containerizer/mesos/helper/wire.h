@@ -208,6 +208,7 @@ enum nat_cgroup_flags {
     NAT_CGROUP_V2 = 1u << 0,
     NAT_CGROUP_MEMORY = 1u << 1,  /* this group reports OOM */
     NAT_CGROUP_DEVICES = 1u << 2, /* see devices.h */
+    NAT_CGROUP_CPUSET = 1u << 3,  /* v1: the group needs the CPUs of its parent */
 };
 
 /* A frame under construction, which grows as needed. A zeroed struct is empty. After a
