@@ -13,6 +13,7 @@
 
 #include "containers/cgroup_usage.h"
 #include "helper/procs.h"
+#include "kit/alloc.h"
 #include "kit/files.h"
 #include "spawn.h"
 
@@ -474,9 +475,9 @@ void nat_cgroups_add_docker(const struct nat_layout *layout,
 
 bool nat_cgroups_has(const struct nat_layout *layout, const char *id)
 {
-    struct nat_group_list groups;
-    nat_cgroups_of(layout, id, &groups);
-    return groups.count > 0 && exists(groups.v[0].path, "cgroup.procs");
+    mu_auto_free struct nat_group_list *groups = PLUG_NEW(struct nat_group_list);
+    nat_cgroups_of(layout, id, groups);
+    return groups->count > 0 && exists(groups->v[0].path, "cgroup.procs");
 }
 
 /* Refuse a memory limit below the current usage. With v1, the kernel refuses such a limit
