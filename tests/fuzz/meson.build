@@ -22,6 +22,7 @@ if get_option('fuzz')
         'mesos': '',
         'names': '',
         'native': 'containerizer_mesos',
+        'oci': 'extension_images',
         'paxos': 'registry_replicated_log',
         'recordio': '',
         'rlog': 'registry_replicated_log',
