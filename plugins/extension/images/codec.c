@@ -14,9 +14,6 @@
 #include "kit/json_members.h"
 #include "kit/texts.h"
 
-#define OCI "application/vnd.oci.image."
-#define DOCKER "application/vnd.docker."
-
 static void release_blobs(struct img_image *image)
 {
     free(mu_steal(&image->blobs));
@@ -154,53 +151,15 @@ void img_login_wish_release(struct img_login_wish *wish)
     free(wish->config);
 }
 
-enum { INDEX_PLATFORMS_MAX = 32 };
-
-bool img_decode_index(const char *text,
-                      size_t len,
-                      const char *platform,
-                      struct img_image *image)
+static int
+add_blob(struct img_image *image, const char *hex, int64_t size, struct mu_error *err)
 {
-    json_auto_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL);
-    const json_t *entries = json_object_get(root, "manifests"), *entry;
-    size_t i;
-    bool is_plain = false;
-    json_array_foreach (entries, i, entry) {
-        const json_t *about = json_object_get(entry, "platform");
-        const char *cpu = text_of(about, "architecture");
-        char name[IMG_PLATFORM_SIZE];
-        /* Attestations have the system "unknown". */
-        if (!plug_same_text(text_of(about, "os"), "linux") || cpu == NULL ||
-            !plug_is_digest(text_of(entry, "digest")) ||
-            snprintf(name, sizeof(name), "linux/%s", cpu) >= (int)sizeof(name)) {
-            continue;
-        }
-        if (!plug_is_listed(&image->platforms, name) &&
-            image->platforms.count < INDEX_PLATFORMS_MAX) {
-            mu_strings_add(&image->platforms, name);
-        }
-        /* Hosts do not tell their variant. An image without one runs on all of them, and
-         * otherwise builders list the oldest one first. */
-        bool has_variant = text_of(about, "variant") != NULL;
-        bool is_better = image->platform[0] == '\0' || (!is_plain && !has_variant);
-        if (strcmp(name, platform) == 0 && is_better &&
-            img_parse_digest(text_of(entry, "digest"), image->manifest)) {
-            memcpy(image->platform, name, strlen(name) + 1);
-            is_plain = !has_variant;
-        }
-    }
-    return json_is_array(entries);
-}
-
-static int add_blob(struct img_image *image, const json_t *from, struct mu_error *err)
-{
-    json_int_t size = json_integer_value(json_object_get(from, "size"));
     struct img_blob blob = {.size = (uint64_t)size};
-    if (!img_parse_digest(text_of(from, "digest"), blob.hex) || size <= 0 ||
-        blob.size > IMG_SIZE_MAX) {
+    if (hex[0] == '\0' || size <= 0 || blob.size > IMG_SIZE_MAX) {
         return mu_fail(err, MU_E_INVALID,
                        "each blob needs a 'digest' with sha256, and a 'size' above 0");
     }
+    memcpy(blob.hex, hex, sizeof(blob.hex));
     for (size_t i = 0; i < image->count; i++) {
         if (strcmp(image->blobs[i].hex, blob.hex) == 0) { /* layers may repeat */
             return image->blobs[i].size == blob.size
@@ -217,73 +176,130 @@ static int add_blob(struct img_image *image, const json_t *from, struct mu_error
     return 0;
 }
 
-static int
-add_part(struct img_image *image, const json_t *part, bool is_layer, struct mu_error *err)
+static int load_manifest(const char *text,
+                         size_t len,
+                         plug_oci_hash_cb hash,
+                         struct plug_oci_manifest *out,
+                         struct mu_error *err)
 {
-    static const char *const configs[] = {
-        OCI "config.v1+json", DOCKER "container.image.v1+json", PLUG_PACKED_CONFIG_TYPE};
-    static const char *const layers[] = {OCI "layer.v1.tar",
-                                         OCI "layer.v1.tar+gzip",
-                                         OCI "layer.v1.tar+zstd",
-                                         DOCKER "image.rootfs.diff.tar",
-                                         DOCKER "image.rootfs.diff.tar.gzip",
-                                         PLUG_PACKED_LAYER_TYPE};
-    const char *type = text_of(part, "mediaType");
-    if (type == NULL ||
-        !(is_layer ? plug_is_among(type, layers, PLUG_COUNT_OF(layers))
-                   : plug_is_among(type, configs, PLUG_COUNT_OF(configs)))) {
-        return mu_fail(err, MU_E_INVALID, "its %s has the unknown media type '%.100s'",
-                       is_layer ? "layer" : "config", type != NULL ? type : "");
+    if (len > IMG_MANIFEST_MAX) {
+        return mu_fail(err, MU_E_INVALID, "it has more than %d bytes", IMG_MANIFEST_MAX);
     }
-    /* Engines are written in Go, which matches the names of members in any case, and with
-     * Unicode's folding. So only a list of known names keeps "urls" out. */
-    static const char *const known[] = {"mediaType", "digest", "size", "annotations"};
-    size_t known_count = 0;
-    for (size_t i = 0; i < PLUG_COUNT_OF(known); i++) {
-        known_count += json_object_get(part, known[i]) != NULL;
+    return plug_oci_decode_manifest(text, len, hash, out, err);
+}
+
+static int list_blobs(const struct plug_oci_manifest *m,
+                      size_t manifest_bytes,
+                      struct img_image *image,
+                      struct mu_error *err)
+{
+    release_blobs(image);
+    image->media_type = m->media_type;
+    image->is_packed = strcmp(m->config.media_type, PLUG_PACKED_CONFIG_TYPE) == 0;
+    int rc = add_blob(image, image->manifest, (int64_t)manifest_bytes, err);
+    rc = rc < 0 ? rc : add_blob(image, m->config.hex, m->config.size_bytes, err);
+    for (size_t i = 0; rc == 0 && i < m->layer_count; i++) {
+        rc = add_blob(image, m->layers[i].hex, m->layers[i].size_bytes, err);
     }
-    return known_count == json_object_size(part)
-               ? add_blob(image, part, err)
-               : mu_fail(err, MU_E_INVALID,
-                         "a blob has 'urls' or another unknown member");
+    return rc;
 }
 
 int img_decode_manifest(const char *text,
                         size_t len,
+                        plug_oci_hash_cb hash,
                         struct img_image *image,
                         struct mu_error *err)
 {
-    static const char *const types[] = {OCI "manifest.v1+json",
-                                        DOCKER "distribution.manifest.v2+json"};
-    json_t *root = len <= IMG_MANIFEST_MAX
-                       ? json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL)
-                       : NULL;
-    const json_t *layers = json_object_get(root, "layers");
-    const char *type = text_of(root, "mediaType");
-    size_t members = 3U + (json_object_get(root, "annotations") != NULL) + (type != NULL);
-    int rc = 0;
-    if (json_integer_value(json_object_get(root, "schemaVersion")) != 2 ||
-        !json_is_array(layers) || json_object_size(root) != members ||
-        (type != NULL && !plug_is_among(type, types, PLUG_COUNT_OF(types)))) {
-        rc = mu_fail(err, MU_E_INVALID,
-                     "it is no manifest of one image, in OCI's or Docker's format");
-    }
-    release_blobs(image);
-    image->media_type = types[plug_same_text(type, types[1])];
-    image->blobs = PLUG_NEW(struct img_blob);
-    image->blobs[image->count++].size = len;
-    memcpy(image->blobs[0].hex, image->manifest, sizeof(image->manifest));
-    image->is_packed = plug_same_text(
-        text_of(json_object_get(root, "config"), "mediaType"), PLUG_PACKED_CONFIG_TYPE);
-    rc = rc < 0 ? rc : add_part(image, json_object_get(root, "config"), false, err);
-    for (size_t i = 0; rc == 0 && i < json_array_size(layers); i++) {
-        rc = add_part(image, json_array_get(layers, i), true, err);
+    struct plug_oci_manifest m = {0};
+    int rc = load_manifest(text, len, hash, &m, err);
+    if (rc == 0) {
+        rc = m.is_index ? mu_fail(err, MU_E_INVALID, "it is an index of several images")
+                        : list_blobs(&m, len, image, err);
     }
     if (rc < 0) {
         img_image_release(image);
     }
-    json_decref(root);
+    plug_oci_manifest_release(&m);
     return rc;
+}
+
+enum { INDEX_PLATFORMS_MAX = 32, SEARCH_INDEXES_MAX = 16 };
+
+/* Hosts do not tell their variant. */
+static void list_platforms(const struct plug_oci_manifest *index, struct mu_strings *out)
+{
+    for (size_t i = 0; i < index->entry_count && out->count < INDEX_PLATFORMS_MAX; i++) {
+        const struct plug_oci_platform *p = &index->entries[i].platform;
+        char name[IMG_PLATFORM_SIZE];
+        (void)snprintf(name, sizeof(name), "linux/%s", p->architecture);
+        if ((p->os[0] == '\0' || strcmp(p->os, "linux") == 0) &&
+            !plug_is_listed(out, name)) {
+            mu_strings_add(out, name);
+        }
+    }
+}
+
+const char *img_best_platform(const struct mu_strings *platforms, const char *host)
+{
+    const struct plug_oci_platform own = plug_oci_parse_platform(host);
+    const char *best = NULL;
+    for (size_t i = 0; i < platforms->count; i++) {
+        const struct plug_oci_platform p = plug_oci_parse_platform(platforms->v[i]);
+        if (strcmp(platforms->v[i], host) == 0) {
+            return platforms->v[i];
+        }
+        if (plug_oci_runs_on(&p, &own) && (best == NULL || p.architecture[0] != '\0')) {
+            best = platforms->v[i];
+        }
+    }
+    return best;
+}
+
+/* An inner index without the platform sends the search back to the outer one. */
+static int
+choose_entry(struct img_search *s, const char *platform, struct img_image *image)
+{
+    const struct plug_oci_platform host = plug_oci_parse_platform(platform);
+    for (; s->depth > 0; s->depth--) {
+        struct img_search_level *l = &s->levels[s->depth - 1];
+        if (plug_oci_choose(&l->index, &host, l->entry, &l->entry, NULL) == 0) {
+            memcpy(image->manifest, l->entry->hex, sizeof(image->manifest));
+            (void)snprintf(image->platform, sizeof(image->platform), "%s", platform);
+            return IMG_SEARCH_GOES_ON;
+        }
+        plug_oci_manifest_release(&l->index);
+    }
+    return IMG_SEARCH_NO_PLATFORM;
+}
+
+int img_search_take(struct img_search *s,
+                    struct mu_slice text,
+                    const char *platform,
+                    struct img_image *image,
+                    struct mu_error *err)
+{
+    struct plug_oci_manifest m = {0};
+    int rc = load_manifest(text.data, text.len, s->hash, &m, err);
+    if (rc < 0) {
+        return rc;
+    }
+    if (m.is_index && s->depth < PLUG_OCI_DEPTH_MAX && s->seen < SEARCH_INDEXES_MAX) {
+        s->seen++;
+        s->levels[s->depth++] = (struct img_search_level){.index = m};
+        list_platforms(&m, &image->platforms);
+        return choose_entry(s, platform, image);
+    }
+    rc = m.is_index ? mu_fail(err, MU_E_INVALID, "it has too many nested indexes")
+                    : list_blobs(&m, text.len, image, err);
+    plug_oci_manifest_release(&m);
+    return rc < 0 ? rc : IMG_SEARCH_FOUND;
+}
+
+void img_search_release(struct img_search *s)
+{
+    while (s->depth > 0) {
+        plug_oci_manifest_release(&s->levels[--s->depth].index);
+    }
 }
 
 enum { BUILD_DEPTH_MAX = 8 };
@@ -351,7 +367,10 @@ int img_decode(const char *text, size_t len, struct img_image *out, struct mu_er
         rc = decode_build(json_object_get(root, "build"), out, err);
     }
     for (size_t i = 0; rc == 0 && i < json_array_size(blobs); i++) {
-        rc = add_blob(out, json_array_get(blobs, i), err);
+        const json_t *blob = json_array_get(blobs, i);
+        char hex[IMG_HEX + 1] = "";
+        (void)img_parse_digest(text_of(blob, "digest"), hex); /* "" is refused below */
+        rc = add_blob(out, hex, json_integer_value(json_object_get(blob, "size")), err);
     }
     json_decref(root);
     return rc;

@@ -3,9 +3,11 @@
 #define IMAGES_CODEC_H
 
 #include <muster/error.h>
+#include <muster/journal.h>
 #include <muster/json_writer.h>
 #include <muster/task.h>
 
+#include "containers/images/codec_oci.h"
 #include "kit/shapes.h"
 
 enum {
@@ -37,7 +39,8 @@ struct img_image {
     /* For the copy of a registry's image: its digest there. "": a client has pushed it.
      */
     char copy_of[IMG_HEX + 1];
-    /* If that is the digest of an index: the platform of this copy, and all of them. */
+    /* If that is the digest of an index: the hosts for which this copy was chosen, and
+     * the platforms of the index. "linux/" is an entry without a platform. */
     char platform[IMG_PLATFORM_SIZE];
     struct mu_strings platforms;
 };
@@ -68,17 +71,39 @@ struct img_login_wish {
 bool img_decode_login_wish(const char *text, size_t len, struct img_login_wish *out);
 void img_login_wish_release(struct img_login_wish *wish);
 
-/* Set `blobs` and `media_type` of an image whose `manifest` is set. */
+/* Set `blobs` and `media_type` of an image whose `manifest` is set. The masters check
+ * each manifest with `hash` before they store it, so its later readers pass NULL. */
 int img_decode_manifest(const char *text,
                         size_t len,
+                        plug_oci_hash_cb hash,
                         struct img_image *image,
                         struct mu_error *err);
-/* Returns false if the text is no index of platforms. Otherwise it sets `platforms`. If
- * the index has `platform`, it also sets that member and `manifest`. */
-bool img_decode_index(const char *text,
-                      size_t len,
-                      const char *platform,
-                      struct img_image *image);
+
+/* The way from a registry's digest, through its indexes, to one platform's manifest. */
+struct img_search {
+    plug_oci_hash_cb hash;
+    struct img_search_level {
+        struct plug_oci_manifest index;
+        const struct plug_oci_descriptor *entry; /* the last choice */
+    } levels[PLUG_OCI_DEPTH_MAX];
+    size_t depth, seen;
+};
+enum img_search_result {
+    IMG_SEARCH_FOUND,   /* as after img_decode_manifest() */
+    IMG_SEARCH_GOES_ON, /* `manifest` is the digest of the next text */
+    IMG_SEARCH_NO_PLATFORM,
+};
+/* Take the text whose digest is image->manifest. Returns a result, or an error. An index
+ * sets `platform`, and adds to `platforms`. */
+int img_search_take(struct img_search *s,
+                    struct mu_slice text,
+                    const char *platform,
+                    struct img_image *image,
+                    struct mu_error *err);
+void img_search_release(struct img_search *s);
+/* The element of an image's `platforms` that such a host prefers. NULL: it runs none. */
+const char *img_best_platform(const struct mu_strings *platforms, const char *host);
+
 /* The body of a POST, which cannot claim to be a copy. Release `out` after an error too.
  */
 int img_decode(const char *text, size_t len, struct img_image *out, struct mu_error *err);

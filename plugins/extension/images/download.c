@@ -18,7 +18,7 @@ enum {
 enum download_step {
     DOWNLOAD_BEGIN,
     DOWNLOAD_TEST,
-    DOWNLOAD_MANIFEST, /* or the index, and then the manifest */
+    DOWNLOAD_MANIFEST, /* or the indexes, and then the manifest */
     DOWNLOAD_SCAN,     /* measures the disk */
     DOWNLOAD_FETCH,
     DOWNLOAD_WRITE,
@@ -30,7 +30,8 @@ struct img_download {
     struct img_origin origin;
     enum download_step step;
     struct img_image image; /* `manifest` is the digest that is asked for next */
-    char *owner;            /* of the files */
+    struct img_search search;
+    char *owner; /* of the files */
     char *platform;
     char *manifest; /* its bytes */
     char *piece;
@@ -39,7 +40,7 @@ struct img_download {
     uint64_t offset;
     size_t piece_len;
     unsigned misses;
-    bool only_tests, has_index, is_over;
+    bool only_tests, lacks_platform, is_over;
     enum img_access access;
     struct mu_error failure;
     img_download_cb cb; /* NULL: cancelled */
@@ -92,13 +93,14 @@ static void finish(struct img_download *d)
     const struct img_download_end end = {
         .failure = d->failure.code < 0 ? d->failure.text : NULL,
         .access = d->access,
-        .platforms = d->has_index ? &d->image.platforms : NULL};
+        .lacking_platform = d->lacks_platform ? d->platform : NULL};
     remove_files(d);
     if (d->cb != NULL) {
         d->cb(d->arg, &end);
     }
     d->r->env->busy--;
     img_origin_close(&d->origin);
+    img_search_release(&d->search);
     img_image_release(&d->image);
     free(d->owner);
     free(d->platform);
@@ -141,16 +143,18 @@ static void take_manifest(struct img_download *d, const struct mu_http_answer *a
     if (strcmp(hex, d->image.manifest) != 0) {
         img_origin_fail(d->r->env, &d->origin, "the manifest has another digest",
                         &d->failure);
-    } else if (!d->has_index &&
-               img_decode_index(answer->body, answer->body_len, d->platform, &d->image)) {
-        d->has_index = true;
-        d->is_over = d->image.platform[0] == '\0'; /* no such host can run it */
-    } else if (img_decode_manifest(answer->body, answer->body_len, &d->image, &err) < 0 ||
-               d->image.is_packed) {
-        d->has_index = false;
-        (void)mu_fail(&d->failure, MU_E_UNSUPPORTED,
-                      "the masters cannot store an image with such a manifest");
-    } else {
+        return;
+    }
+    int rc =
+        img_search_take(&d->search, (struct mu_slice){answer->body, answer->body_len},
+                        d->platform, &d->image, &err);
+    if (rc < 0 || d->image.is_packed) {
+        (void)mu_fail(&d->failure, MU_E_UNSUPPORTED, "the masters cannot store it: %s",
+                      rc < 0 ? err.text : "it is no container image");
+    } else if (rc == IMG_SEARCH_NO_PLATFORM) {
+        d->lacks_platform = true;
+        d->is_over = true;
+    } else if (rc == IMG_SEARCH_FOUND) {
         d->manifest = plug_copy(answer->body, answer->body_len);
         for (size_t i = 0; i < d->image.count; i++) {
             mu_strings_add(&d->digests, d->image.blobs[i].hex);
@@ -349,6 +353,7 @@ struct img_download *img_download_begin(struct img_records *r,
     struct img_download *d = PLUG_NEW(struct img_download);
     struct mu_error err;
     *d = (struct img_download){.r = r,
+                               .search.hash = img_shelf_hash,
                                .platform = plug_strdup(ask->platform),
                                .only_tests = ask->config == NULL,
                                .cb = cb,

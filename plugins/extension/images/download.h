@@ -21,8 +21,8 @@ struct img_download_ask {
 struct img_download_end {
     const char *failure;    /* a phrase; NULL: none */
     enum img_access access; /* of a test */
-    /* The platforms of the image's index. NULL: it has no index, or that was not read. */
-    const struct mu_strings *platforms;
+    /* The platform that was asked for, if the image has no manifest for it. */
+    const char *lacking_platform;
 };
 typedef void (*img_download_cb)(void *arg, const struct img_download_end *end);
 

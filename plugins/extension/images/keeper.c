@@ -26,8 +26,7 @@ struct kept {
     bool is_used;
     int64_t login_ms, tried_login_ms; /* when the credentials were stored */
     enum img_access access;
-    bool has_index;
-    struct mu_strings platforms; /* of that index */
+    struct mu_strings lacking; /* the platforms for which it has no manifest */
     struct img_download *attempt;
     bool is_download;
     unsigned failures;
@@ -43,7 +42,7 @@ static uint64_t now_at(const struct img_keeper *k)
 static void free_kept(struct kept *one)
 {
     img_download_cancel(one->attempt);
-    mu_strings_release(&one->platforms);
+    mu_strings_release(&one->lacking);
     free(one->claim);
     free(one->image);
     free(one->secret);
@@ -172,6 +171,15 @@ struct copy_search {
     const char *name; /* of the copy for that platform */
 };
 
+/* Hosts of two platforms share a copy if they prefer the same entry of the index. */
+static bool is_copy_for(const struct img_image *image, const char *platform)
+{
+    const char *best = img_best_platform(&image->platforms, platform);
+    return image->platform[0] == '\0' || strcmp(image->platform, platform) == 0 ||
+           (best != NULL &&
+            best == img_best_platform(&image->platforms, image->platform));
+}
+
 static void search_copy(void *arg, const char *name, struct img_record *record)
 {
     struct copy_search *s = arg;
@@ -179,8 +187,7 @@ static void search_copy(void *arg, const char *name, struct img_record *record)
     bool is_lost =
         img_copies_are_known(s->copies) && !img_copies_suffice(s->copies, image);
     s->any = image;
-    if (!record->is_leaving && !is_lost &&
-        (image->platform[0] == '\0' || strcmp(image->platform, s->platform) == 0)) {
+    if (!record->is_leaving && !is_lost && is_copy_for(image, s->platform)) {
         s->name = name;
     }
 }
@@ -199,12 +206,10 @@ static const char *find_lacking_platform(const struct kept *one, bool *out_has_a
     for (size_t i = 0; i < one->k->platforms.count; i++) {
         const char *platform = one->k->platforms.v[i];
         const struct copy_search s = find_copy(one->k, one->claim, platform);
-        const struct mu_strings *offered = one->has_index ? &one->platforms : NULL;
-        if (s.any != NULL && s.any->platform[0] != '\0') {
-            offered = &s.any->platforms;
-        }
+        bool is_offered = s.any == NULL || s.any->platform[0] == '\0' ||
+                          img_best_platform(&s.any->platforms, platform) != NULL;
         *out_has_any = s.any != NULL;
-        if (s.name == NULL && (offered == NULL || plug_is_listed(offered, platform))) {
+        if (s.name == NULL && is_offered && !plug_is_listed(&one->lacking, platform)) {
             return platform;
         }
     }
@@ -241,10 +246,8 @@ static void on_attempt_ended(void *arg, const struct img_download_end *end)
     struct kept *one = arg;
     one->attempt = NULL;
     one->k->survey_due_ms = 0;
-    if (end->platforms != NULL) {
-        one->has_index = true;
-        mu_strings_release(&one->platforms);
-        mu_strings_copy(&one->platforms, end->platforms);
+    if (end->lacking_platform != NULL) {
+        mu_strings_add(&one->lacking, end->lacking_platform);
     }
     if (end->failure != NULL) {
         note_failure(one, end->failure);

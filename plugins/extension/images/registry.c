@@ -215,8 +215,8 @@ on_master_answer(void *arg, const char *from, const struct mu_http_answer *answe
         } else {
             send_piece(p, answer->body, answer->body_len);
         }
-    } else if (h != NULL &&
-               img_decode_manifest(answer->body, answer->body_len, &h->image, &err) < 0) {
+    } else if (h != NULL && img_decode_manifest(answer->body, answer->body_len, NULL,
+                                                &h->image, &err) < 0) {
         give_up(p, 503, "its manifest is damaged");
     } else {
         go_on(p);

@@ -497,8 +497,9 @@ static void on_manifest_read(void *arg, int status, struct mu_slice text)
     memcpy(manifest.hex, q->image.manifest, sizeof(manifest.hex));
     const char *unsent =
         status < 0 || !has_sent(q, &recorded, &manifest) ? manifest.hex : NULL;
-    status =
-        unsent != NULL ? 0 : img_decode_manifest(text.data, text.len, &q->image, &err);
+    status = unsent != NULL ? 0
+                            : img_decode_manifest(text.data, text.len, img_shelf_hash,
+                                                  &q->image, &err);
     for (size_t i = 0; unsent == NULL && i < q->image.count; i++) {
         unsent =
             has_sent(q, &recorded, &q->image.blobs[i]) ? NULL : q->image.blobs[i].hex;

@@ -121,7 +121,7 @@ static void unpack_layer(void *arg)
 static void take_manifest(struct download *d, struct mu_slice text)
 {
     if (verify_digest(text, d->image.manifest, &d->err) < 0 ||
-        img_decode_manifest(text.data, text.len, &d->image, &d->err) < 0) {
+        img_decode_manifest(text.data, text.len, NULL, &d->image, &d->err) < 0) {
         return;
     }
     if (!d->image.is_packed || d->image.count <= FIRST_LAYER) {

@@ -73,7 +73,7 @@ static void a_group_is_the_exact_parent(void **state)
     assert_false(img_same_group("shop/web", "shops/web"));
 }
 
-static void a_manifest_names_only_blobs_of_known_types(void **state)
+static void a_manifest_names_only_blobs_of_its_registry(void **state)
 {
     static const struct {
         const char *text;
@@ -87,7 +87,11 @@ static void a_manifest_names_only_blobs_of_known_types(void **state)
         {MANIFEST("", LAYER("\"size\":-1")), 0},
         {MANIFEST("", LAYER("\"size\":1,\"urls\":[]")), 0},
         {MANIFEST("", LAYER("\"size\":1,\"URLs\":[]")), 0},
-        {MANIFEST("", PART(OCI "layer.nondistributable.v1.tar", "b", "\"size\":1")), 0},
+        {MANIFEST("", PART("application/vnd.docker.image.rootfs.diff.tar.zstd", "b",
+                           "\"size\":1")),
+         3},
+        {MANIFEST("\"subject\":{},\"artifactType\":\"a/b\",", LAYER("\"size\":1")), 3},
+        {"{\"manifests\":[]}", 0},
         {MANIFEST("\"mediaType\":\"" OCI "index.v1+json\",", ""), 0},
         {MANIFEST("\"manifests\":[],", ""), 0},
         {MANIFEST("\"Layers\":[],", ""), 0},
@@ -98,8 +102,9 @@ static void a_manifest_names_only_blobs_of_known_types(void **state)
     (void)state;
     for (size_t i = 0; i < PLUG_COUNT_OF(cases); i++) {
         struct img_image image = {.manifest = HEX("a")};
-        int rc = img_decode_manifest(cases[i].text, strlen(cases[i].text), &image, NULL);
-        assert_int_equal(rc, cases[i].count > 0 ? 0 : MU_E_INVALID);
+        int rc =
+            img_decode_manifest(cases[i].text, strlen(cases[i].text), NULL, &image, NULL);
+        assert_int_equal(rc == 0, cases[i].count > 0);
         assert_int_equal(image.count, cases[i].count);
         img_image_release(&image);
     }
@@ -507,24 +512,69 @@ static void an_index_gives_each_platform_its_manifest(void **state)
 #define ENTRY(c, os, cpu, rest)                                                          \
     "{\"digest\":\"" SHA(c) "\",\"platform\":{\"os\":\"" os "\",\"architecture\":\"" cpu \
                             "\"" rest "}}"
+#define NESTED(c) "{\"digest\":\"" SHA(c) "\"}"
+    /* The text whose digest begins with a digit. Those with a letter are manifests. */
     /* clang-format off */
-    static const char index[] = "{\"manifests\":["
+    static const char *const indexes[] = {
+        "{\"manifests\":["
         ENTRY("a", "unknown", "unknown", "") ","
         ENTRY("b", "windows", "amd64", "") ","
         ENTRY("c", "linux", "amd64", ",\"variant\":\"v3\"") ","
         ENTRY("d", "linux", "amd64", "") ","
-        ENTRY("e", "linux", "arm64", ",\"variant\":\"v8\"") "]}";
+        ENTRY("e", "linux", "arm64", ",\"variant\":\"v8\"") "]}",
+        "{\"manifests\":[" ENTRY("f", "linux", "386", "") "]}",
+        "{\"manifests\":[" NESTED("1") "," NESTED("0") "]}",
+        "{\"manifests\":[" NESTED("3") "]}",
+    };
     /* clang-format on */
-    static const char *const rows[][2] = {
-        {"linux/amd64", HEX("d")}, {"linux/arm64", HEX("e")}, {"linux/riscv64", ""}};
+    static const struct {
+        const char *top, *platform, *manifest;
+        int result;
+    } rows[] = {
+        {HEX("0"), "linux/amd64", HEX("d"), IMG_SEARCH_FOUND},
+        {HEX("0"), "linux/arm64", HEX("e"), IMG_SEARCH_FOUND},
+        {HEX("0"), "linux/riscv64", NULL, IMG_SEARCH_NO_PLATFORM},
+        {HEX("2"), "linux/amd64", HEX("f"), IMG_SEARCH_FOUND},
+        {HEX("2"), "linux/arm64", HEX("e"), IMG_SEARCH_FOUND},
+        {HEX("2"), "linux/riscv64", NULL, IMG_SEARCH_NO_PLATFORM},
+        {HEX("3"), "linux/amd64", NULL, MU_E_INVALID},
+    };
     (void)state;
     for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
         struct img_image image = {0};
-        assert_true(img_decode_index(index, strlen(index), rows[i][0], &image));
-        assert_string_equal(image.manifest, rows[i][1]);
-        assert_int_equal(image.platforms.count, 2);
+        struct img_search search = {0};
+        int rc = IMG_SEARCH_GOES_ON;
+        memcpy(image.manifest, rows[i].top, sizeof(image.manifest));
+        while (rc == IMG_SEARCH_GOES_ON) {
+            char c = image.manifest[0];
+            const char *text = c < 'a' ? indexes[c - '0'] : MANIFEST("", "");
+            rc = img_search_take(&search, (struct mu_slice){text, strlen(text)},
+                                 rows[i].platform, &image, NULL);
+        }
+        assert_int_equal(rc, rows[i].result);
+        if (rc == IMG_SEARCH_FOUND) {
+            assert_string_equal(image.blobs[0].hex, rows[i].manifest);
+            assert_string_equal(image.platform, rows[i].platform);
+            assert_non_null(img_best_platform(&image.platforms, rows[i].platform));
+        }
+        img_search_release(&search);
         img_image_release(&image);
     }
+}
+
+static void a_host_prefers_its_own_platform_and_then_an_older_one(void **state)
+{
+    struct mu_strings all = {0};
+    (void)state;
+    mu_strings_add(&all, "linux/arm");
+    mu_strings_add(&all, "linux/386");
+    mu_strings_add(&all, "linux/amd64");
+    assert_null(img_best_platform(&all, "linux/s390x"));
+    mu_strings_add(&all, "linux/");
+    assert_string_equal(img_best_platform(&all, "linux/amd64"), "linux/amd64");
+    assert_string_equal(img_best_platform(&all, "linux/arm64"), "linux/arm");
+    assert_string_equal(img_best_platform(&all, "linux/s390x"), "linux/");
+    mu_strings_release(&all);
 }
 
 static void only_a_record_can_be_a_copy(void **state)
@@ -577,12 +627,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_has_a_repository_and_a_digest),
         cmocka_unit_test(a_group_is_the_exact_parent),
-        cmocka_unit_test(a_manifest_names_only_blobs_of_known_types),
+        cmocka_unit_test(a_manifest_names_only_blobs_of_its_registry),
         cmocka_unit_test(a_tree_is_complete_only_after_its_sync),
         cmocka_unit_test(the_layers_of_a_tree_share_its_limits),
         cmocka_unit_test(a_record_keeps_its_form),
         cmocka_unit_test(a_private_image_is_copied_or_reported),
         cmocka_unit_test(an_index_gives_each_platform_its_manifest),
+        cmocka_unit_test(a_host_prefers_its_own_platform_and_then_an_older_one),
         cmocka_unit_test(only_a_record_can_be_a_copy),
         cmocka_unit_test(a_source_is_safe_in_a_url),
         cmocka_unit_test(the_last_good_versions_are_the_way_back),
