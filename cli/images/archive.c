@@ -8,7 +8,7 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/images/reuse/hash.h"
-#include "containers/images/pins.h"
+#include "containers/images/codec_oci.h"
 
 #define OCI_TYPE "application/vnd.oci.image."
 #define OCI_BLOBS "blobs/sha256/"
@@ -76,11 +76,18 @@ static char *archive_text(int fd, const json_t *file)
                : NULL;
 }
 
-char *cli_archive_digest(const char *data, size_t len)
+static void hash_blob(const char *data, size_t len, char out[PLUG_OCI_HEX_SIZE])
 {
     struct digest d;
     digest_of(data, len, &d);
     mu_auto_free char *hex = cli_hash_format(&d);
+    memcpy(out, hex, PLUG_OCI_HEX_SIZE);
+}
+
+char *cli_archive_digest(const char *data, size_t len)
+{
+    char hex[PLUG_OCI_HEX_SIZE];
+    hash_blob(data, len, hex);
     return mu_xasprintf("sha256:%s", hex);
 }
 
@@ -96,12 +103,12 @@ const json_t *cli_archive_append(int fd, const char *data, size_t len, json_t *b
     return json_array_append_new(blobs, blob) == 0 ? blob : NULL;
 }
 
-/* Return the blob's descriptor for the manifest. `file` has its "size", and perhaps "at".
- */
-static json_t *
-list_blob(json_t *blobs, const char *type, const char *digest, const json_t *file)
+/* Return the blob's descriptor for the manifest. `file` is NULL unless the archive has
+ * the blob. */
+static json_t *list_blob(
+    json_t *blobs, const char *type, const char *hex, json_int_t size, const json_t *file)
 {
-    json_int_t size = cli_integer(file, "size");
+    mu_auto_free char *digest = mu_xasprintf("sha256:%s", hex);
     if (cli_find(blobs, "digest", digest) == NULL) {
         (void)json_array_append_new(blobs, json_pack("{s:s, s:I, s:O*}", "digest", digest,
                                                      "size", size, "at",
@@ -114,14 +121,14 @@ list_blob(json_t *blobs, const char *type, const char *digest, const json_t *fil
 static bool append_manifest(int fd,
                             json_t *blobs,
                             json_t *layers,
-                            const char *config_digest,
+                            const struct plug_oci_descriptor *config,
                             const json_t *config_file)
 {
+    json_t *descriptor = list_blob(blobs, OCI_TYPE "config.v1+json", config->hex,
+                                   config->size_bytes, config_file);
     json_auto_t *manifest =
         json_pack("{s:i, s:s, s:o, s:O}", "schemaVersion", 2, "mediaType",
-                  OCI_TYPE "manifest.v1+json", "config",
-                  list_blob(blobs, OCI_TYPE "config.v1+json", config_digest, config_file),
-                  "layers", layers);
+                  PLUG_OCI_MANIFEST, "config", descriptor, "layers", layers);
     mu_auto_free char *text = json_dumps(manifest, JSON_COMPACT | JSON_SORT_KEYS);
     return cli_archive_append(fd, text, strlen(text), blobs) != NULL;
 }
@@ -131,7 +138,7 @@ static json_t *list_layer(
     int fd, json_t *blobs, const char *name, const json_t *file, const char *diff_id)
 {
     char magic[4] = {0};
-    if (cli_integer(file, "size") == 0 || diff_id == NULL ||
+    if (cli_integer(file, "size") == 0 ||
         pread(fd, magic, sizeof(magic), cli_integer(file, "at")) < 0) {
         return NULL;
     }
@@ -139,10 +146,9 @@ static json_t *list_layer(
                        : memcmp(magic, "\x28\xb5\x2f\xfd", 4) == 0
                            ? OCI_TYPE "layer.v1.tar+zstd"
                            : OCI_TYPE "layer.v1.tar";
-    mu_auto_free char *digest = strncmp(name, OCI_BLOBS, strlen(OCI_BLOBS)) == 0
-                                    ? mu_xasprintf("sha256:%s", name + strlen(OCI_BLOBS))
-                                    : mu_xstrdup(diff_id);
-    return list_blob(blobs, type, digest, file);
+    bool is_named = strncmp(name, OCI_BLOBS, strlen(OCI_BLOBS)) == 0;
+    return list_blob(blobs, type, is_named ? name + strlen(OCI_BLOBS) : diff_id,
+                     cli_integer(file, "size"), file);
 }
 
 int cli_archive_read(int fd, json_t **out, struct mu_error *err)
@@ -155,29 +161,33 @@ int cli_archive_read(int fd, json_t **out, struct mu_error *err)
     json_auto_t *files = index_archive(fd, end), *blobs = json_array();
     mu_auto_free char *list_text = archive_text(fd, archive_file(files, "manifest.json"));
     json_auto_t *list = list_text != NULL ? json_loads(list_text, 0, NULL) : NULL;
-    const json_t *name, *image = json_array_get(list, 0);
+    const json_t *image = json_array_get(list, 0);
     const json_t *config_file = archive_file(files, cli_text(image, "Config"));
     mu_auto_free char *config_text = archive_text(fd, config_file);
-    json_auto_t *config =
-        config_text != NULL ? json_loads(config_text, JSON_ALLOW_NUL, NULL) : NULL;
-    if (config == NULL) {
+    if (config_text == NULL) {
         return mu_fail(err, MU_E_CORRUPT, "its archive lacks the configuration");
     }
-    const json_t *ids = json_object_get(json_object_get(config, "rootfs"), "diff_ids");
+    struct plug_oci_config config;
+    rc = plug_oci_decode_config(config_text, strlen(config_text), &config, err);
+    if (rc < 0) {
+        return rc;
+    }
+    const json_t *names = json_object_get(image, "Layers");
     json_auto_t *layers = json_array();
-    size_t i;
-    json_array_foreach (json_object_get(image, "Layers"), i, name) {
-        const char *text = json_string_value(name);
-        json_t *layer = list_layer(fd, blobs, text, archive_file(files, text),
-                                   json_string_value(json_array_get(ids, i)));
+    for (size_t i = 0; i < config.diff_ids.count; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        json_t *layer =
+            list_layer(fd, blobs, name, archive_file(files, name), config.diff_ids.v[i]);
         (void)json_array_append_new(layers, layer); /* NULL shows in the count */
     }
-    if (json_array_size(layers) != json_array_size(ids)) {
+    bool is_whole = json_array_size(layers) == config.diff_ids.count;
+    plug_oci_config_release(&config);
+    if (!is_whole) {
         return mu_fail(err, MU_E_CORRUPT, "its archive lacks a layer");
     }
-    mu_auto_free char *config_digest =
-        cli_archive_digest(config_text, strlen(config_text));
-    if (!append_manifest(fd, blobs, layers, config_digest, config_file)) {
+    struct plug_oci_descriptor blob = {.size_bytes = cli_integer(config_file, "size")};
+    hash_blob(config_text, strlen(config_text), blob.hex);
+    if (!append_manifest(fd, blobs, layers, &blob, config_file)) {
         return mu_fail(err, -ENOSPC, "the temporary directory is full");
     }
     *out = mu_steal(&blobs);
@@ -185,7 +195,7 @@ int cli_archive_read(int fd, json_t **out, struct mu_error *err)
 }
 
 /* Returns NULL for anything but an ordinary layer. */
-static const char *oci_layer_type(const json_t *layer)
+static const char *oci_layer_type(const struct plug_oci_descriptor *layer)
 {
     static const char *const rows[][2] = {
         {"application/vnd.docker.image.rootfs.diff.tar", OCI_TYPE "layer.v1.tar"},
@@ -195,58 +205,62 @@ static const char *oci_layer_type(const json_t *layer)
          OCI_TYPE "layer.v1.tar+zstd"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
-        if (cli_is(layer, "mediaType", rows[i][0]) ||
-            cli_is(layer, "mediaType", rows[i][1])) {
+        if (strcmp(layer->media_type, rows[i][0]) == 0 ||
+            strcmp(layer->media_type, rows[i][1]) == 0) {
             return rows[i][1];
         }
     }
     return NULL;
 }
 
-static bool is_blob_descriptor(const json_t *descriptor)
+/* The endpoint reserves a range of its file for each blob. */
+static bool has_usable_size(const struct plug_oci_descriptor *blob)
 {
-    return plug_is_digest(cli_text(descriptor, "digest")) &&
-           cli_integer(descriptor, "size") > 0 &&
-           cli_integer(descriptor, "size") <= INT64_C(1) << 40 &&
-           json_object_get(descriptor, "at") == NULL;
+    return blob->size_bytes > 0 && blob->size_bytes <= INT64_C(1) << 40;
 }
 
 /* Indexes and attestations are manifests too. */
-static bool is_image_manifest(const json_t *manifest)
+static bool is_image_manifest(const struct plug_oci_manifest *m)
 {
-    size_t i;
-    const json_t *layer;
-    json_array_foreach (json_object_get(manifest, "layers"), i, layer) {
-        if (oci_layer_type(layer) == NULL || !is_blob_descriptor(layer)) {
+    for (size_t i = 0; i < m->layer_count; i++) {
+        if (oci_layer_type(&m->layers[i]) == NULL || !has_usable_size(&m->layers[i])) {
             return false;
         }
     }
-    return is_blob_descriptor(json_object_get(manifest, "config"));
+    return !m->is_index && has_usable_size(&m->config);
+}
+
+static json_t *list_pushed_blobs(int fd, const struct plug_oci_manifest *m)
+{
+    json_auto_t *blobs = json_array(), *layers = json_array();
+    for (size_t i = 0; i < m->layer_count; i++) {
+        const struct plug_oci_descriptor *layer = &m->layers[i];
+        (void)json_array_append_new(
+            layers,
+            list_blob(blobs, oci_layer_type(layer), layer->hex, layer->size_bytes, NULL));
+    }
+    return append_manifest(fd, blobs, layers, &m->config, NULL) ? mu_steal(&blobs) : NULL;
 }
 
 json_t *cli_archive_of_manifests(int fd, json_t *manifests)
 {
-    size_t i, count = 0;
+    struct plug_oci_manifest image = {0};
+    size_t count = 0;
     const char *digest;
-    const json_t *one, *image = NULL;
-    json_object_foreach (manifests, digest, one) {
-        if (is_image_manifest(one)) {
-            image = one;
-            count++;
+    const json_t *text;
+    json_object_foreach (manifests, digest, text) {
+        struct plug_oci_manifest m = {0};
+        if (plug_oci_decode_manifest(json_string_value(text), json_string_length(text),
+                                     hash_blob, &m, NULL) == 0 &&
+            is_image_manifest(&m) && count++ == 0) {
+            image = m;
+        } else {
+            plug_oci_manifest_release(&m);
         }
     }
-    if (count != 1) {
-        return NULL;
-    }
-    json_auto_t *blobs = json_array(), *layers = json_array();
-    json_array_foreach (json_object_get(image, "layers"), i, one) {
-        (void)json_array_append_new(
-            layers, list_blob(blobs, oci_layer_type(one), cli_text(one, "digest"), one));
-    }
-    const json_t *config = json_object_get(image, "config");
-    return append_manifest(fd, blobs, layers, cli_text(config, "digest"), config)
-               ? mu_steal(&blobs)
-               : NULL;
+    json_t *blobs = count == 1 ? list_pushed_blobs(fd, &image) : NULL;
+    plug_oci_manifest_release(&image);
+    return blobs;
 }
 
 static bool hash_layer_without_times(struct digest *hash, int fd, const json_t *file)

@@ -15,7 +15,7 @@
  * is the last one. The caller owns the list. */
 MU_NODISCARD int cli_archive_read(int fd, json_t **out, struct mu_error *err);
 /* The same list for an image that an engine has pushed, after digest_start(). Only the
- * manifest is in the file, and has "at". `manifests` maps digests to the pushed ones.
+ * manifest is in the file, and has "at". `manifests` maps digests to the pushed texts.
  * Returns NULL unless exactly one describes an image. */
 json_t *cli_archive_of_manifests(int fd, json_t *manifests);
 /* Return "sha256:...", after digest_start(). The caller frees it. */

@@ -1,22 +1,15 @@
 /* See platforms.h. */
 #include "cli/images/platforms.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "containers/images/codec_oci.h"
 
 static bool runs_on(const char *image, const char *host)
 {
-    /* These processors also run the programs of their 32-bit ancestors. */
-    static const char *const older[][2] = {{"linux/386", "linux/amd64"},
-                                           {"linux/arm", "linux/arm64"}};
-    for (size_t i = 0; i < MU_COUNT_OF(older); i++) {
-        if (strcmp(image, older[i][0]) == 0 && strcmp(host, older[i][1]) == 0) {
-            return true;
-        }
-    }
-    return strcmp(image, host) == 0;
+    const struct plug_oci_platform of_image = plug_oci_parse_platform(image);
+    const struct plug_oci_platform of_host = plug_oci_parse_platform(host);
+    return plug_oci_runs_on(&of_image, &of_host);
 }
 
 static bool knows_all_hosts(const json_t *listing)

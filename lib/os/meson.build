@@ -5,7 +5,7 @@ foreach folder, names : {
     'backup': ['backup_file'],
     'base': ['alloc', 'arena', 'base64', 'buf', 'check', 'decimal', 'error', 'hash', 'json_writer', 'map', 'nearest', 'parse', 'text', 'time', 'units', 'utf8', 'vec'],
     'codec': ['json_tree', 'json_util'],
-    'containers': ['images/codec_credentials', 'volume_files'],
+    'containers': ['images/codec_credentials', 'images/codec_oci', 'volume_files'],
     'credentials': ['credentials', 'digest', 'json_place'],
     'definitions': ['changes/codec_hiding', 'changes/codec_service_summary', 'changes/hiding', 'json/fault', 'json/number_texts'],
     'domain': ['ids', 'reservation', 'resource_value', 'resources', 'role', 'texts'],

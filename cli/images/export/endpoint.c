@@ -163,7 +163,7 @@ static bool finish_blob(const struct cli_endpoint_connection *c)
 static bool finish_manifest(const struct cli_endpoint_connection *c)
 {
     const char *text = mu_buf_str(&c->manifest);
-    json_auto_t *manifest = json_loadb(text, c->manifest.len, 0, NULL);
+    json_auto_t *manifest = json_stringn(text, c->manifest.len);
     if (manifest == NULL || json_object_size(c->e->manifests) >= ENDPOINT_MANIFESTS_MAX) {
         return refuse_request(c, 400);
     }

@@ -23,7 +23,7 @@ struct cli_endpoint_connection;
 struct cli_endpoint {
     struct cli_listeners listeners;
     char *token;
-    json_t *manifests;      /* the received ones, by their digests */
+    json_t *manifests;      /* the received texts, by their digests */
     uint64_t trusted_reads; /* grows while a client with the token sends */
 
     /* The rest belongs to endpoint.c. */

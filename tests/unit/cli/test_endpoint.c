@@ -110,7 +110,7 @@ static void only_a_wanted_blob_with_its_size_and_digest_is_taken(void **state)
         {PUT_BLOB, "hello", 201},
         {PUT_BLOB, "jello", 403},
         {"GET " ROOT "/blobs/sha256:" HEX, "", 404},
-        {"PUT " ROOT "/manifests/latest", "{", 400},
+        {"PUT " ROOT "/manifests/latest", "\xff", 400},
         {"PUT " ROOT "/manifests/latest", "{}", 201},
         {"GET " ROOT "/manifests/latest", "", 404},
     };
@@ -147,16 +147,18 @@ static void idle_connections_do_not_keep_the_engine_out(void **state)
 
 static json_t *manifest_with(const char *layer_type)
 {
-    return json_pack("{s{sssi}s[{sssssi}]}", "config", "digest", "sha256:" HEX, "size", 5,
-                     "layers", "mediaType", layer_type, "digest", "sha256:" HEX, "size",
-                     5);
+    return json_sprintf("{\"config\":{\"digest\":\"sha256:" HEX "\",\"size\":5},"
+                        "\"layers\":[{\"mediaType\":\"%s\",\"digest\":\"sha256:" HEX
+                        "\",\"size\":5}]}",
+                        layer_type);
 }
 
 static void a_push_must_describe_exactly_one_image(void **state)
 {
     const struct fixture *f = *state;
-    json_auto_t *manifests = json_pack("{s{s[]}so}", "index", "manifests", "attestation",
-                                       manifest_with("application/vnd.in-toto+json"));
+    json_auto_t *manifests =
+        json_pack("{ssso}", "index", "{\"manifests\":[]}", "attestation",
+                  manifest_with("application/vnd.in-toto+json"));
     assert_null(cli_archive_of_manifests(f->file, manifests));
     (void)json_object_set_new(manifests, "amd64",
                               manifest_with("application/vnd.oci.image.layer.v1.tar"));
