@@ -6,7 +6,7 @@ GUARD_FLAG(GUARD_DATA_LOSS, "allow-data-loss",
 GUARD_FLAG(GUARD_SHARED_DATA, "allow-shared-data",
            "Allow a second replica or service to write the same data.")
 GUARD_FLAG(GUARD_DOCKER_ONLY, "allow-docker-only",
-           "Accept a setting that needs Docker, even if an instance on a native host then stops.")
+           "Accept a setting that needs Docker, even if no host with Docker can run the service or job.")
 GUARD_FLAG(GUARD_MANUAL_SETTINGS, "drop-manual-settings",
            "Remove backups and domains that were added outside the file and conflict "
            "with it.")

@@ -138,7 +138,7 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     }
     if (cli_is(hazard, "kind", "needsDocker")) {
         cli_error(
-            s, "Nothing is changed, because %s would not run until its host has Docker.",
+            s, "Nothing is changed, because %s needs a host with Docker.",
             cli_service_name(s, cli_text(hazard, json_object_get(hazard, "job") != NULL
                                                      ? "job"
                                                      : "app")));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "apps/app_engine.h"
 #include "containers/partners.h"
 #include "domain/reservation.h"
@@ -231,6 +232,99 @@ bool runtime_bars(const struct match_request *in, struct match_result *out)
         return true;
     }
     return is_native && native_bars(in, out);
+}
+
+/* ---- definitions that no host can run ---- */
+
+/* A leader whose state store is in memory, or was restored, learns of some hosts only
+ * when they return. They return at about the same time as the native ones. */
+enum { RETURNS_MS = 30 * 1000 };
+
+struct native_search {
+    const struct runtime_cluster *c;
+    char host[128];      /* a native host that was found; "": none */
+    bool is_settled;     /* a native host has not just returned */
+    bool has_other_home; /* on a host that is not known to be native */
+};
+
+static void note_native_agent(void *arg, const void *row)
+{
+    struct native_search *x = arg;
+    const struct mu_agent_row *a = row;
+    if ((a->runtimes & MU_RUNTIME_NATIVE) != 0) {
+        (void)snprintf(x->host, sizeof(x->host), "%s", a->hostname);
+        x->is_settled = x->is_settled || x->c->wall_ms - a->reregistered_ms >= RETURNS_MS;
+    }
+}
+
+static void note_home(void *arg, const void *row)
+{
+    struct native_search *x = arg;
+    const struct mu_home_row *h = row;
+    x->host[0] = '\0';
+    /* An unreachable agent has no row, and its runtime is not known. */
+    (void)x->c->query(x->c->arg, MU_Q_AGENTS, h->agent_id, note_native_agent, x);
+    x->has_other_home = x->has_other_home || x->host[0] == '\0';
+}
+
+/* Are all volumes of this app on native hosts? Then x->host is one of them. */
+static bool has_native_volumes(struct native_search *x, const char *app_id)
+{
+    *x = (struct native_search){.c = x->c};
+    return x->c->query(x->c->arg, MU_Q_HOMES, app_id, note_home, x) > 0 &&
+           !x->has_other_home;
+}
+
+static bool
+needs_native_volumes(struct native_search *x, const struct mu_app *app, const char *like)
+{
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        const struct plug_borrow borrow = plug_borrow_at(app, i);
+        if (has_native_volumes(x, borrow.lender)) {
+            return true;
+        }
+    }
+    return (app->disk_count > 0 && has_native_volumes(x, app->id)) ||
+           (like != NULL && has_native_volumes(x, like));
+}
+
+static bool has_only_native_hosts(const struct runtime_cluster *c,
+                                  const struct mu_app *app)
+{
+    struct runtime_engines engines = {.app = app};
+    struct native_search x = {.c = c};
+    return c->query(c->arg, PLUG_Q_ENGINE_HOSTS, NULL, runtime_note_engine, &engines) >=
+               0 &&
+           !engines.has_other_host &&
+           c->query(c->arg, MU_Q_AGENTS, NULL, note_native_agent, &x) >= 0 &&
+           x.is_settled;
+}
+
+bool runtime_has_no_host(const struct runtime_cluster *c,
+                         const struct mu_app *app,
+                         const char *like,
+                         struct mu_buf *out_why)
+{
+    MU_AUTO_BUF(setting, 4096);
+    if (!plug_app_is_docker(app) || !plug_app_needs_engine(app, &setting)) {
+        return false;
+    }
+    struct native_search x = {.c = c};
+    bool is_on_native_host = needs_native_volumes(&x, app, like);
+    if (!is_on_native_host && !has_only_native_hosts(c, app)) {
+        return false;
+    }
+    if (out_why != NULL) {
+        (void)mu_buf_printf(
+            out_why,
+            "%s needs Docker, and %s%s. Remove the setting, or first run 'muster node "
+            "switch %s docker'.",
+            mu_buf_str(&setting),
+            is_on_native_host ? "its volume is on the native host "
+                              : "no host that it may use has Docker",
+            is_on_native_host ? x.host : "", is_on_native_host ? x.host : "HOST");
+    }
+    return true;
 }
 
 void runtime_put_key(const struct mu_app *app, struct mu_buf *out)

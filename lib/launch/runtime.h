@@ -22,6 +22,23 @@ struct runtime_engines {
 };
 /* The callback for PLUG_Q_ENGINE_HOSTS that fills a struct runtime_engines. */
 void runtime_note_engine(void *engines, const void *row);
+
+/* The leader's views PLUG_Q_ENGINE_HOSTS, MU_Q_AGENTS and MU_Q_HOMES. */
+struct runtime_cluster {
+    int (*query)(
+        const void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
+    const void *arg;
+    int64_t wall_ms;
+};
+/* Return true if the definition needs an engine, and no host of the cluster, present or
+ * away, could ever run it. Then append the setting, the reason and a remedy to out_why,
+ * which may be NULL. In doubt the result is false, as in a cluster without agents.
+ * `like` is NULL, or another app whose volumes the tasks get. */
+bool runtime_has_no_host(const struct runtime_cluster *c,
+                         const struct mu_app *app,
+                         const char *like,
+                         struct mu_buf *out_why);
+
 /* Append what runtime_bars() reads of the app, for match_put_key(). */
 void runtime_put_key(const struct mu_app *app, struct mu_buf *out);
 

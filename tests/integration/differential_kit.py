@@ -160,15 +160,11 @@ class Project:
         return status == 0
 
     def check_refusal(self, setting):
-        """The project waits on a native host, and the list of apps names the setting."""
+        """A cluster with only a native host refuses the project, and names the setting."""
         name = f"{self.name}-refused"
-        self.started.add(name)
-        elsewhere = tempfile.mkdtemp(dir="/dev/shm")  # the other services may start, and their reports do not count
-        status = self.command("env", f"OUT={elsewhere}", self.muster, "apply", "-f", "compose.yaml", "--name", name, "--network=private", "--detach")
-        check(status == 0, f"{name} is accepted", self.said)
-        wait(lambda: self.command(self.muster, "app", "list") == 0 and re.search(rf"/{name}/.*{setting}.* needs Docker", self.said), f"{name} names {setting}", every=0.3)
-        self.c.accepted("DELETE", f"/v2/groups/{name}?force=true")
-        wait(lambda: f"/{name}/" not in str(self.c.get("/v2/apps")), f"{name} is gone")
+        status = self.command(self.muster, "apply", "-f", "compose.yaml", "--name", name, "--network=private", "--detach")
+        check(status != 0 and re.search(rf"could not run: .*{setting}.* needs Docker", self.said), f"{name} is refused, and names {setting}", self.said)
+        check(f"/{name}/" not in str(self.c.get("/v2/apps")), f"nothing of {name} is stored")
 
     def needs_engine(self, setting):
         """Returns whether the project ends here, because its host is native. It then has no facts to compare."""

@@ -148,8 +148,9 @@ def settings_that_need_docker_are_named_for_services_and_jobs():
 
         second = add_agent(c, "second", "native")
         become(c, second, "second", "docker")
-        status, said = up("night", {"tied": {**cron, **logged, **on("!= second")}, "free": {**cron, **logged}, "lost": {**cron, **logged, **on("== other")}})
-        check(status == 0 and "night.lost could not run" in said, "a new job without a host gets a warning", said)
+        night = {"tied": {**cron, **logged, **on("!= second")}, "free": {**cron, **logged}, "lost": {**cron, **logged, **on("== other")}}
+        status, said = up("night", night, "--allow-docker-only")
+        check(status == 0 and "night.lost could not run" in said, "an accepted job without a host gets a warning", said)
         said = muster(c, "node", "switch", "engine", "native", "--dry-run")[1]
         check("night.tied cannot follow" in said and "night.free" not in said, "the switch names the job that has no other engine", said)
         stopped = {**logged, "scale": 0}
@@ -157,6 +158,59 @@ def settings_that_need_docker_are_named_for_services_and_jobs():
         check(status == 0, "the stopped services are stored", said)
         said = muster(c, "node", "switch", "engine", "native", "--dry-run")[1]
         check("/rest/tied cannot follow" in said and "/rest/free" not in said, "so it does with a stopped service", said)
+
+
+def a_deploy_that_no_host_could_run_stores_nothing():
+    with docker_host() as (c, engine, create):
+        add_agent(c, "other", "native")
+        create("first", instances=0)
+        image = c.app("first")["container"]["docker"]["image"]
+        pinned = {"cpuset": "0", "deploy": {"placement": {"constraints": ["node.hostname == other"]}}}
+        job = {"command": "true", "x-muster": {"schedule": "0 3 * * *"}}
+        stopped = {"scale": 0}
+
+        def write(services):
+            common = {"image": image, "command": "sleep 1000", "network_mode": "none", "stop_grace_period": "0s", "x-muster": {"release": {"watchSeconds": 0}}}
+            (c.dir / "compose.yaml").write_text(json.dumps({"name": "shop", "services": {key: {**common, **one} for key, one in services.items()}}))
+            return f"{c.dir}/compose.yaml"
+
+        def stored():
+            return {app["id"]: app["version"] for app in c.get("/v2/apps")["apps"]}, {one["id"]: one["run"] for one in c.get("/v1/jobs")}
+
+        def accepted(what, services, *words):
+            status, said = muster(c, "compose", "-f", write(services), *words)
+            check(status == 0, what, said)
+
+        def refused(what, services, *words):
+            before = stored()
+            status, said = muster(c, "compose", "-f", write(services), *words)
+            check(status != 0 and "cpuset" in said and "--allow-docker-only" in said and stored() == before, what, said, stored())
+
+        up = "up", "-d", "--remove-orphans"
+        accepted("a host with Docker takes the service", {"fixed": {"cpuset": "0"}}, *up)
+        accepted("the service is removed", {"web": stopped}, *up)
+        c.wait_quiet()
+        refused("a new service is refused", {"web": pinned, "dump": job}, *up)
+        refused("a new job is refused", {"web": stopped, "dump": {**job, **pinned}}, *up)
+        accepted("a service without instances is stored", {"web": {**pinned, **stopped}}, *up)
+        refused("its first instance is refused", {"web": pinned}, *up)
+        accepted("the flag accepts a job", {"web": stopped, "dump": {**job, **pinned}}, *up, "--allow-docker-only")
+        accepted("a job that has no host already may change", {"web": stopped, "dump": {**job, **pinned, "command": "false"}}, *up)
+        accepted("the job gets a host", {"web": stopped, "dump": job}, *up)
+        c.wait_quiet()
+        refused("a rollback to such a job is refused", {"web": stopped}, "rollback")
+
+        def apply(services, *words):
+            status, said = muster(c, "apply", "-f", write(services), "--name=blog", "--detach", "--cancel-deployments", *words)
+            check(status == 0, "the service is stored, and waits", said)
+
+        apply({"web": pinned}, "--allow-docker-only")
+        apply({"web": {**pinned, "command": "sleep 999"}})
+        engine.stop()
+        wait(lambda: node(c, "engine").get("status") != "active", "the host with Docker is away")
+        apply({"web": pinned, "later": {"cpuset": "0"}})
+        become(c, engine, "engine", "native")
+        refused("a rollback to a service that has lost its hosts is refused", {"web": stopped}, "rollback", "1")
 
 
 def a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks():
@@ -296,5 +350,6 @@ def a_switch_needs_images_that_the_host_can_still_pull():
 
 if __name__ == "__main__":
     cluster.main(a_mesos_host_yields_and_a_native_host_is_an_equal, settings_that_need_docker_are_named_for_services_and_jobs,
+                 a_deploy_that_no_host_could_run_stores_nothing,
                  a_host_whose_work_dir_cannot_hold_layers_takes_no_docker_tasks, a_host_switches_in_both_directions_with_its_volume,
                  a_switch_needs_images_that_the_host_can_still_pull)

@@ -89,7 +89,7 @@ ARROWS = {
     "lib/views": "kit peers rights",
     "lib/definitions": "common",
     "lib/definitions/own": "common credentials definitions cron",
-    "lib/definitions/jobs": f"{PURE} common definitions cron jobs",
+    "lib/definitions/jobs": f"{PURE} common definitions cron jobs launch",
     "lib/services": "base kit apps jansson.h",
     "lib/zk": "kit uv.h zookeeper/",
 
@@ -174,7 +174,7 @@ ARROWS = {
     "plugins/extension/projects": f"locked {PURE} common codec definitions jobs records services jansson.h",
     "plugins/extension/usage": f"locked {PURE} system",
 
-    "plugins/api/jobs": f"locked {PURE} common definitions cron jobs launch",
+    "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",
     "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
     "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h protobuf-c/",
 }

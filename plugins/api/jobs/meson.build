@@ -2,7 +2,6 @@ jobs_api_sources = files(
     'answers.c',
     'batch/batch.c',
     'batch/codec_job_batch.c',
-    'batch/engines.c',
     'changes.c',
     'info.c',
     'listing.c',
@@ -16,4 +15,4 @@ jobs_api_sources = files(
     'routes.c',
     'troubles.c',
 )
-plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions, declare_dependency(include_directories: '.', link_with: mu_launch)]}}
+plugin_list += {'api_jobs': {'sources': jobs_api_sources, 'locked': true, 'deps': [dep_common, dep_job_definitions, declare_dependency(include_directories: '.')]}}

@@ -11,6 +11,7 @@
 #include "base/sm.h"
 #include "codec_answers.h"
 #include "codec_records.h"
+#include "definitions/jobs/hosts.h"
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
 #include "kit/texts.h"
@@ -182,6 +183,7 @@ static void submit_apps(struct prj_operation *o)
     if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
         cmd.accepted_hazards |= plug_guards_hazards(PLUG_GUARD_DATA_LOSS);
     }
+    cmd.is_rollback = o->order.action == PRJ_DO_ROLLBACK; /* as its release will be */
     cmd.keeps_dependents = o->order.keeps_dependents;
     if (o->order.keeps_images) {
         cmd.keeps_images = true;
@@ -242,6 +244,21 @@ static void check_restored_job(struct prj_operation *o, const struct prj_job_ste
     }
 }
 
+static void check_job_has_host(struct prj_operation *o, const struct prj_job_step *s)
+{
+    const struct plug_hazard_row *hazard = plug_hazard_of_kind(MU_HAZARD_NEEDS_DOCKER);
+    bool is_new = false;
+    mu_auto_free char *problem =
+        job_describe_hostless(&o->viewer, s->after, s->before, &is_new);
+    if (is_new && o->status == 0 && (o->order.allowed & PLUG_GUARD_DOCKER_ONLY) == 0) {
+        mu_auto_free char *text =
+            mu_xasprintf("%s To go on anyway, repeat the command with --allow-%s.",
+                         problem, hazard->guard);
+        o->code = hazard->code;
+        refuse_operation(o, 422, text);
+    }
+}
+
 static void submit_jobs(struct prj_operation *o)
 {
     MU_VEC(const struct job *) jobs = {0};
@@ -252,6 +269,7 @@ static void submit_jobs(struct prj_operation *o)
         const struct prj_job_step *s = &o->plan.jobs.v[i];
         if (is_dry && s->verb == PRJ_VERB_RESTORE) {
             check_restored_job(o, s);
+            check_job_has_host(o, s);
         }
         if (is_dry && s->verb == PRJ_VERB_DELETE) {
             MU_VEC_PUSH(&ids, prj_job_step_id(s));

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "launch/matcher.h"
+#include "launch/runtime.h"
 #include "views/runtimes.h"
 
 #define NO_ENGINE (MU_ABILITIES | MU_LACKS_DOCKER)
@@ -190,6 +190,84 @@ static void only_a_reported_lack_of_an_ability_counts(void **state)
     assert_true(takes(s));
 }
 
+enum { NOW_MS = 1000 * 1000 };
+
+/* A cluster, and the verdict on an app with the setting cpuset. */
+struct census {
+    const char *name;
+    const char *agents; /* a letter for each: native, engine, or without a runtime */
+    /* The letters of the hosts with its volumes. An unknown one is unreachable. */
+    const char *homes;
+    bool has_engine_away, avoids_engine, has_just_returned;
+    bool has_no_host;
+};
+
+static int
+query_census(const void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    static const struct mu_resources none;
+    const struct census *c = arg;
+    if (type == PLUG_Q_ENGINE_HOSTS) {
+        if (!c->has_engine_away && strchr(c->agents, 'e') == NULL) {
+            return 0;
+        }
+        cb(cb_arg, &(struct plug_engine_host_row){.hostname = "e",
+                                                  .resources = &none,
+                                                  .abilities = NO_ENGINE,
+                                                  .runtimes = ENGINE});
+        return 1;
+    }
+    int count = 0;
+    for (const char *at = type == MU_Q_HOMES ? c->homes : c->agents; *at != '\0'; at++) {
+        const char id[] = {*at, '\0'};
+        struct mu_agent_row agent = {.hostname = id, .runtimes = MU_RUNTIMES_REPORTED};
+        agent.runtimes |= *at == 'n' ? EQUAL : 0;
+        agent.reregistered_ms = c->has_just_returned ? NOW_MS - 1000 : 0;
+        if (type == MU_Q_HOMES) {
+            cb(cb_arg, &(struct mu_home_row){.agent_id = id});
+            count++;
+        } else if (key == NULL || strcmp(key, id) == 0) {
+            cb(cb_arg, &agent);
+            count++;
+        }
+    }
+    return count;
+}
+
+static void an_app_has_no_host_only_if_that_is_certain(void **state)
+{
+    static const struct census rows[] = {
+        {"only native hosts", "nn", "", .has_no_host = true},
+        {"no agent yet", "", "", .has_no_host = false},
+        {"a host without any runtime", "w", "", .has_no_host = false},
+        {"an engine that is down", "ne", "", .has_no_host = false},
+        {"an engine that is away", "n", "", .has_engine_away = true},
+        {"a new leader", "n", "", .has_just_returned = true},
+        {"a constraint", "ne", "", .avoids_engine = true, .has_no_host = true},
+        {"volumes on a native host", "ne", "n", .has_no_host = true},
+        {"volumes on both kinds", "ne", "en", .has_no_host = false},
+        {"volumes on an unreachable host", "ne", "u", .has_no_host = false},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        const struct runtime_cluster cluster = {query_census, &rows[i], NOW_MS};
+        struct site s = {.app = mu_app_create()};
+        MU_AUTO_BUF(why, 1024);
+        s.app->container_type = MU_CONTAINER_DOCKER;
+        mu_app_add_disk(s.app)->disk = MU_DISK_ROOT;
+        if (rows[i].avoids_engine) {
+            constrain(&s, MU_OP_UNLIKE, "e");
+        }
+        assert_false(runtime_has_no_host(&cluster, s.app, NULL, &why));
+        mu_pairs_add(&s.app->parameters, "cpuset-cpus", "0");
+        if (runtime_has_no_host(&cluster, s.app, NULL, &why) != rows[i].has_no_host ||
+            (strstr(mu_buf_str(&why), "cpuset") != NULL) != rows[i].has_no_host) {
+            fail_msg("%s: %s", rows[i].name, mu_buf_str(&why));
+        }
+        mu_app_unref(s.app);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -204,6 +282,7 @@ int main(void)
         TEST(a_setting_that_needs_an_engine_is_named),
         TEST(an_image_without_a_registry_stays_with_the_engines),
         TEST(only_a_reported_lack_of_an_ability_counts),
+        cmocka_unit_test(an_app_has_no_host_only_if_that_is_certain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,9 +11,9 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "batch/codec_job_batch.h"
-#include "batch/engines.h"
 #include "changes.h"
 #include "definitions/changes/codec_shown.h"
+#include "definitions/jobs/hosts.h"
 #include "interfaces/projects.h"
 #include "rights.h"
 #include "rights/walls.h"
@@ -354,6 +354,17 @@ static bool check_batch(struct jap_batch *b)
     return stale == NULL;
 }
 
+static void find_hostless_jobs(struct jap_batch *b)
+{
+    for (size_t i = 0; i < b->given_count; i++) {
+        struct jap_item *item = &b->items.v[i];
+        if (jap_item_changes(item)) {
+            item->hazard = job_describe_hostless(&b->rq.viewer, item->given, item->stored,
+                                                 &item->needs_force);
+        }
+    }
+}
+
 static void on_decoding_turn(void *arg);
 
 /* Takes b. A parsed body takes much memory, so only one batch at a time may pause. */
@@ -376,7 +387,7 @@ static void continue_batch(struct jap_batch *b)
         }
     }
     if (check_batch(b)) {
-        jap_find_stranded(b);
+        find_hostless_jobs(b);
         submit_batch(b);
     } else {
         destroy_batch(b);

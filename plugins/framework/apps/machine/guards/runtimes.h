@@ -1,6 +1,7 @@
-/* Finds changes that would stop an instance on a native host, although no host can run
- * its replacement, because the new definition needs a Docker engine. Other
- * changes of such a definition get a warning, if the cluster has a native host. */
+/* Finds changes that no host can run, because the new definition needs a Docker engine.
+ * A deploy or a rollback is refused for that. Marathon's API accepts such an app, which
+ * then waits, unless the change would stop an instance on a native host. Other changes
+ * of such a definition get a warning, if the cluster has a native host. */
 #ifndef MU_APPS_MACHINE_GUARDS_RUNTIMES_H
 #define MU_APPS_MACHINE_GUARDS_RUNTIMES_H
 
