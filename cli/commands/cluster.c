@@ -374,6 +374,23 @@ static void say_room(struct cli_session *s, const json_t *nodes)
     }
 }
 
+/* In --containerizers, `mesos` is the native runtime that yields to hosts with Docker.
+ * The caller frees the text. */
+static char *format_runtimes(const json_t *node)
+{
+    const char *native =
+        cli_is(node, "docker_tasks", "fallback") ? "native (fallback)" : "native";
+    json_auto_t *names = json_array();
+    size_t i;
+    const json_t *name;
+    json_array_foreach (json_object_get(node, "runtimes"), i, name) {
+        const char *text = json_string_value(name);
+        bool is_native = text != NULL && strcmp(text, "mesos") == 0;
+        (void)json_array_append_new(names, json_string(is_native ? native : text));
+    }
+    return cli_joined(names);
+}
+
 int cli_node_list(struct cli_session *s)
 {
     static const struct cli_column columns[] = {
@@ -420,7 +437,7 @@ int cli_node_list(struct cli_session *s)
         add_disk_use(&t, node);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "version"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "build"));
-        mu_auto_free char *runtimes = cli_joined(json_object_get(node, "runtimes"));
+        mu_auto_free char *runtimes = format_runtimes(node);
         cli_table_add(&t, CLI_PLAIN, runtimes);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "why"));
         mu_auto_free char *attributes = format_attributes(node);
@@ -487,7 +504,7 @@ static void say_runtimes(struct cli_session *s, const json_t *node)
         {"native", "run natively"},
         {"fallback", "run natively if no host with Docker can take them"},
         {"none", "cannot run here"}};
-    mu_auto_free char *names = cli_joined(json_object_get(node, "runtimes"));
+    mu_auto_free char *names = format_runtimes(node);
     for (size_t i = 0; i < MU_COUNT_OF(meanings); i++) {
         if (cli_is(node, "docker_tasks", meanings[i][0])) {
             cli_say(s, "%-10s %s (Docker tasks %s)", "Runtimes", names, meanings[i][1]);

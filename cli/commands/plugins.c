@@ -24,6 +24,16 @@ static json_t *ask_agent(struct cli_session *s, const json_t *node)
                      json_object_get(answer, "plugins"));
 }
 
+/* The file of the native containerizer keeps the name that agents' journals store. */
+static const char *shown_plugin_name(const json_t *plugin)
+{
+    if (plugin == NULL) {
+        return "unknown";
+    }
+    return cli_is(plugin, "name", "containerizer_mesos") ? "containerizer_native"
+                                                         : cli_text(plugin, "name");
+}
+
 /* Returns the number of processes whose plugins are not known. */
 static size_t
 add_processes(struct cli_table *t, const char *role, const json_t *processes)
@@ -39,7 +49,7 @@ add_processes(struct cli_table *t, const char *role, const json_t *processes)
             cli_table_addf(t, CLI_BOLD, "%s:%d", cli_text(process, "hostname"),
                            (int)cli_integer(process, "port"));
             cli_table_add(t, CLI_PLAIN, role);
-            cli_table_add(t, CLI_PLAIN, one != NULL ? cli_text(one, "name") : "unknown");
+            cli_table_add(t, CLI_PLAIN, shown_plugin_name(one));
             cli_table_add(t, CLI_PLAIN, cli_text(one, "version"));
         }
     }

@@ -48,7 +48,7 @@ const char *linux_info_obstacle(const struct mu_pairs *parameters, uint32_t abil
         return NULL;
     }
     if ((abilities & MU_LACKS_CONFINEMENT) != 0) {
-        return "does not run such tasks with the containerizer 'mesos'";
+        return "does not run such tasks with the containerizer 'native'";
     }
     if ((needs & NEEDS_ROOT) != 0 && (abilities & MU_LACKS_ROOT) != 0) {
         return "does not run as root";

@@ -200,10 +200,10 @@ describe_lack(const struct match_request *in, uint32_t lacks, struct match_resul
     const char *kind = "Docker", *why;
     if ((lacks & MU_LACKS_IMAGES) != 0) {
         kind = "native images";
-        why = "needs the containerizer 'mesos', and root";
+        why = "needs the containerizer 'native', and root";
     } else if ((lacks & MU_LACKS_COMMANDS) != 0) {
         kind = "commands without an image";
-        why = "has no containerizer 'mesos'";
+        why = "has no containerizer 'native'";
     } else if (in->runtimes == 0) {
         why = "has no containerizer 'docker', or its Docker engine does not respond";
     } else if (plug_has_engine(in->runtimes)) {

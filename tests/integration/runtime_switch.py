@@ -89,7 +89,7 @@ def a_mesos_host_yields_and_a_native_host_is_an_equal():
         c.processes[0].stop()
         c.processes[0].start()
         wait(c.is_ready, "the new leader has the second host")
-        check(" mesos" in muster(c, "node", "list")[1], "the list of hosts shows runtimes")
+        check(" native (fallback)" in muster(c, "node", "list")[1], "the list of hosts shows runtimes")
         create("free")
         wait_reason(c, "/free", "engine (away)")
 
@@ -100,6 +100,7 @@ def a_mesos_host_yields_and_a_native_host_is_an_equal():
         listed = json.loads(muster(c, "plugin", "list", "--json")[1])
         names = {p["hostname"]: [one["name"] for one in p.get("plugins", [])] for p in listed["masters"] + listed["agents"]}
         check("framework_apps" in names["127.0.0.1"] and "containerizer_mesos" in names["other"] and names["engine"] == [], "each process lists its plugins", names)
+        check("containerizer_native" in muster(c, "plugin", "list")[1], "the table calls the plugin native")
 
 
 def add_agent(c, host, containerizers):

@@ -266,7 +266,7 @@ void mst_on_local_image_facts(void *arg,
     if (docker == NULL) {
         mst_refuse(m, x, 501, "%s",
                    wish.is_native
-                       ? "The agent lacks the containerizer 'mesos'. Restart it with "
+                       ? "The agent lacks the containerizer 'native'. Restart it with "
                          "--containerizers=docker,mesos, which stops no task."
                        : "The agent runs no Docker containers.");
         return;

@@ -17,6 +17,12 @@ import { servingMaster } from "../text/masters";
 import { amountsText, splitAtApps } from "../text/sentences";
 import { bytesUsage, cpuUsage } from "../text/usage";
 
+// In --containerizers, `mesos` is the native runtime that yields to hosts with Docker.
+export function runtimesText({ runtimes = [], docker_tasks }: Node): string {
+  const native = docker_tasks === "fallback" ? "native (fallback)" : "native";
+  return runtimes.map((name) => (name === "mesos" ? native : name)).join(", ");
+}
+
 export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
   active: ["good", "Active"],
   unwell: ["busy", "Unhealthy"],
@@ -121,7 +127,7 @@ function HostCard({ node }: { node: Node }) {
     <Link to={toNode(node.id)} className="card host">
       <Status tone={NODE_WORDS[node.status]?.[0] ?? "off"}><b>{node.hostname}</b></Status>
       <div className="why">{node.why ?? count(node.tasks, "task")}{offered !== "" && `, ${offered} offered`}</div>
-      {node.runtimes && <div className="why">Runtimes: {node.runtimes.join(", ")}</div>}
+      {node.runtimes && <div className="why">Runtimes: {runtimesText(node)}</div>}
       <NodeMeters node={node} />
     </Link>
   );

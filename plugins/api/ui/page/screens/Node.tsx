@@ -15,7 +15,7 @@ import { VolumeTable } from "../parts/volumes";
 import { Link } from "../router";
 import { count, exactMoment, number, sentence, size } from "../text/format";
 import { amountsText } from "../text/sentences";
-import { NODE_WORDS, NodeMeters } from "./Cluster";
+import { NODE_WORDS, NodeMeters, runtimesText } from "./Cluster";
 
 function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
@@ -86,7 +86,7 @@ export function Node({ id }: { id: string }) {
     ["Offered to frameworks", amountsText(node.offered ?? {}) || "nothing at the moment"],
     ["Address", `${node.ip ?? ""}:${node.port ?? ""}`],
     ["Version", node.version ?? ""],
-    ["Runtimes", node.runtimes?.join(", ") ?? ""],
+    ["Runtimes", runtimesText(node)],
     ["Capacity", amountsText(node.total)],
     ["Reserved", amountsText(node.reserved)],
     ["Free memory", node.mem_available === undefined ? "" : size(node.mem_available)],
