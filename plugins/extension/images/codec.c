@@ -262,7 +262,9 @@ choose_entry(struct img_search *s, const char *platform, struct img_image *image
     const struct plug_oci_platform host = plug_oci_parse_platform(platform);
     for (; s->depth > 0; s->depth--) {
         struct img_search_level *l = &s->levels[s->depth - 1];
-        if (plug_oci_choose(&l->index, &host, l->entry, &l->entry, NULL) == 0) {
+        const struct plug_oci_descriptor *next;
+        if (plug_oci_choose(&l->index, &host, l->entry, &next, NULL) == 0) {
+            l->entry = next;
             memcpy(image->manifest, l->entry->hex, sizeof(image->manifest));
             (void)snprintf(image->platform, sizeof(image->platform), "%s", platform);
             return IMG_SEARCH_GOES_ON;
