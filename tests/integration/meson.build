@@ -279,6 +279,8 @@ scripts = [
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
     ['whole_releases', 900, 'root docker'],
+    ['whole_view_v1', 900, 'root long', {'script': 'whole_view', 'args': ['v1'], 'downloads': true}],
+    ['whole_view_v2', 1800, 'root long', {'script': 'whole_view', 'args': ['v2'], 'downloads': true}],
     ['without_apt', 3600, 'root docker long', {'script': '../platforms/without_apt', 'downloads': true}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],

@@ -1,5 +1,6 @@
 """Read the seccomp filters of a process from the kernel, and compute what they answer to each system call."""
 import ctypes
+import functools
 import os
 import struct
 
@@ -19,9 +20,9 @@ def filters_of(pid):
     os.waitpid(pid, WAIT_FOR_ALL)
     programs, code = [], ctypes.create_string_buffer(8 * 4096)
     while (count := libc.ptrace(PTRACE_SECCOMP_GET_FILTER, pid, len(programs), code)) > 0:
-        programs.append(list(struct.iter_unpack("=HBBI", code.raw[:8 * count])))
+        programs.append(tuple(struct.iter_unpack("=HBBI", code.raw[:8 * count])))
     libc.ptrace(PTRACE_DETACH, pid, None, None)
-    return programs
+    return tuple(programs)
 
 
 def answer(program, data):
@@ -44,8 +45,12 @@ def answer(program, data):
 
 
 def allowed_calls(pid):
-    """The set of (architecture, number, first argument) that all filters of the process allow."""
-    programs = filters_of(pid)
+    return allowed_by(filters_of(pid))
+
+
+@functools.cache
+def allowed_by(programs):
+    """The set of (architecture, number, first argument) that all these filters allow."""
     arches = (AARCH64, ARM) if os.uname().machine == "aarch64" else (X86_64, I386)
     calls = [(arch, number, argument) for arch in arches for number in range(480) for argument in ARGUMENTS]
     return {call for call in calls if all(answer(p, struct.pack("=IIQQ40x", call[1], call[0], 0, call[2])) == ALLOW for p in programs)}
