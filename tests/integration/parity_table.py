@@ -27,10 +27,12 @@ CONFINEMENT = [
     ("masked", "for f in kcore keys timer_list; do head -c 1 /proc/$f 2>/dev/null; done | wc -c; ls /sys/firmware | wc -l", "0 0"),
     ("read-only", "for f in /proc/sys/kernel/hostname /proc/sys/vm/swappiness /sys/kernel/mm/ksm/run /proc/sysrq-trigger; do (: >>$f) 2>/dev/null && echo $f; done; echo none", "none"),
     ("cgroups", "grep -E ' cgroup2? ' /proc/mounts | cut -d' ' -f4 | cut -d, -f1 | sort -u", "ro"),
+    ("groups of others", "find /sys/fs/cgroup -name cgroup.procs | xargs grep -Lx 1 | wc -l", "0"),
     ("shared memory of the host", "tail -n +2 /proc/sysvipc/shm | wc -l", "0"),
 ]
 FILES = [
     ("mounts", MOUNT_TABLE),
+    ("of the engine", "ls /.dockerenv; readlink /etc/mtab", "/.dockerenv /proc/mounts"),
     ("shm", "df -k /dev/shm | awk 'END {print $2}'; grep ' /dev/shm ' /proc/mounts | cut -d' ' -f4 | cut -d, -f1-4"),
     ("limits", f"cd /sys/fs/cgroup; grep . {LIMIT_FILES} 2>/dev/null"),
 ]
@@ -53,7 +55,10 @@ BRIDGE = {"networks": [{"mode": "container/bridge"}]}
 ONLY_NATIVE = {"privileged"}
 # name: (image, Docker's parameters, fields of the app, rows)
 TASKS = {
-    "plain": ("plain", [], BRIDGE, ALL + CONFINEMENT + STREAMS),
+    "plain": ("plain", [], BRIDGE, ALL + CONFINEMENT + STREAMS + [("IPv6", "grep -s eth0 /proc/net/if_inet6 | wc -l", "0")]),
+    "mounted": ("plain", parameters("user 1500", "volume /dangling"), {"container": {"volumes": [{"containerPath": "/etc/passwd", "hostPath": "$HOST/passwd", "mode": "RO"}]}}, [
+        ("home", "echo $HOME", "/home/dev"),
+        ("behind a link", "grep -c ' /made/data ' /proc/mounts", "1")]),
     "named": ("named", [], {"args": ["one", "two words"]}, ALL + [("declared", "stat -c '%n %a %u:%g' /declared /declared/seed /undeclared/below")]),
     "number": ("number", parameters("group-add staff", "group-add 77", "workdir /opt/new", "entrypoint probe"), {}, PROCESS),
     "tuned": ("plain", parameters(
@@ -63,6 +68,7 @@ TASKS = {
         "cpus 0.25", "memory-swap 100m", "oom-score-adj 300", "cap-drop ALL", "cap-add net_admin", "security-opt no-new-privileges", "sysctl net.core.somaxconn=77",
         "sysctl kernel.msgmax=7777", "stop-signal USR1", "open-stdin true", "device /dev/full:/dev/mine:r"), BRIDGE, ALL + [
             ("init", "cat /proc/1/comm", "docker-init"),
+            ("view of init", "tr '\\0' '\\n' </proc/1/environ | grep ^COLOUR; tr '\\0' ' ' </proc/1/cmdline", "COLOUR=red /sbin/docker-init -- probe of image"),
             ("root", "touch /tmp/x 2>/dev/null && echo writable || echo read-only", "read-only"),
             ("tmpfs", "stat -c '%a' /opt /run; grep -E ' /(opt|run) ' /proc/mounts | cut -d' ' -f2,4 | sed s/,mode=755// | sort"),
             ("seeded", "cat /declared/seed && echo x >/declared/new && echo ' writable'", "seed writable"),
