@@ -6,7 +6,6 @@
 #include "apps/app_of_task.h"
 #include "cgroups/limits.h"
 #include "containers/oom.h"
-#include "kit/alloc.h"
 #include "rootfs/rootfs.h"
 
 /* Write the directories of a program that runs in an image: the path of the sandbox
@@ -153,25 +152,31 @@ static void put_leave(const char *root, uint8_t flags, struct nat_out *out)
  * joins. */
 static void put_groups(const struct nat_launch *l, struct nat_out *out)
 {
-    mu_auto_free struct nat_group_list *groups = PLUG_NEW(struct nat_group_list);
-    nat_cgroups_of(l->layout, l->id, groups);
+    struct nat_group_list groups;
+    nat_cgroups_of(l->layout, l->id, &groups);
     if (l->rootfs != NULL) {
-        nat_cgroups_add_image(l->layout, l->id, groups);
+        nat_cgroups_add_image(l->layout, l->id, &groups);
     }
     if (l->docker_limits != NULL) {
-        nat_cgroups_add_docker(l->layout, l->id, groups);
+        nat_cgroups_add_docker(l->layout, l->id, &groups);
     }
-    for (size_t i = 0; i < groups->count; i++) {
+    for (size_t i = 0; i < groups.count; i++) {
         uint8_t flags =
-            (uint8_t)((groups->v[i].is_v2 ? NAT_CGROUP_V2 : 0u) |
-                      (groups->v[i].has_memory ? NAT_CGROUP_MEMORY : 0u) |
-                      (strcmp(groups->v[i].name, "cpuset") == 0 ? NAT_CGROUP_CPUSET
-                                                                : 0u) |
-                      (groups->v[i].has_devices ? NAT_CGROUP_DEVICES : 0u));
-        nat_out_pair(out, NAT_KEY_CGROUP, &flags, groups->v[i].path, NULL);
+            (uint8_t)((groups.v[i].is_v2 ? NAT_CGROUP_V2 : 0u) |
+                      (groups.v[i].has_memory ? NAT_CGROUP_MEMORY : 0u) |
+                      (strcmp(groups.v[i].name, "cpuset") == 0 ? NAT_CGROUP_CPUSET : 0u) |
+                      (groups.v[i].has_devices ? NAT_CGROUP_DEVICES : 0u));
+        nat_out_pair(out, NAT_KEY_CGROUP, &flags, groups.v[i].path, NULL);
         if (l->rootfs != NULL) {
-            nat_out_pair(out, NAT_KEY_VIEW, NULL, groups->v[i].name, groups->v[i].path);
+            nat_out_pair(out, NAT_KEY_VIEW, NULL, groups.v[i].name, groups.v[i].path);
         }
+    }
+    for (size_t i = 0; l->docker_limits != NULL && i < l->layout->other_count; i++) {
+        static const uint8_t no_flags = 0;
+        char path[NAT_CGROUP_PATH_MAX];
+        nat_cgroups_other(l->layout, i, l->id, path);
+        nat_out_pair(out, NAT_KEY_CGROUP, &no_flags, path, NULL);
+        nat_out_pair(out, NAT_KEY_VIEW, NULL, l->layout->others[i], path);
     }
     struct mu_pairs settings = {0};
     if (l->docker_limits != NULL) {

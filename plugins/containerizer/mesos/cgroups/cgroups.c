@@ -13,7 +13,6 @@
 
 #include "containers/cgroup_usage.h"
 #include "helper/procs.h"
-#include "kit/alloc.h"
 #include "kit/files.h"
 #include "spawn.h"
 
@@ -162,7 +161,8 @@ static bool is_other_hierarchy(const char *top, const struct dirent *e)
     char dir[NAT_CGROUP_PATH_MAX], other[NAT_CGROUP_PATH_MAX];
     /* Only v1 has the file "tasks". */
     if (e->d_type != DT_DIR || e->d_name[0] == '.' ||
-        nat_join(dir, sizeof(dir), top, e->d_name) < 0 || !exists(dir, "tasks")) {
+        nat_join(dir, sizeof(dir), top, e->d_name) < 0 || !exists(dir, "tasks") ||
+        access(dir, W_OK) < 0) {
         return false;
     }
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
@@ -176,6 +176,12 @@ static bool is_other_hierarchy(const char *top, const struct dirent *e)
 
 static void find_others(const struct nat_cgroups_config *config, struct nat_layout *out)
 {
+    if (strlen(config->hierarchy) >= sizeof(out->others_top) ||
+        strlen(config->root) >= sizeof(out->others_root)) {
+        return;
+    }
+    memcpy(out->others_top, config->hierarchy, strlen(config->hierarchy) + 1);
+    memcpy(out->others_root, config->root, strlen(config->root) + 1);
     DIR *dir = opendir(config->hierarchy);
     if (dir == NULL) {
         return;
@@ -184,10 +190,8 @@ static void find_others(const struct nat_cgroups_config *config, struct nat_layo
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
     while (out->other_count < NAT_OTHER_HIERARCHIES_MAX && (e = readdir(dir)) != NULL) {
         size_t size = strlen(e->d_name) + 1;
-        if (size <= sizeof(out->others[0].name) &&
-            is_other_hierarchy(config->hierarchy, e)) {
-            memcpy(out->others[out->other_count].name, e->d_name, size);
-            name_v1(config, e->d_name, out->others[out->other_count++].parent);
+        if (size <= sizeof(out->others[0]) && is_other_hierarchy(config->hierarchy, e)) {
+            memcpy(out->others[out->other_count++], e->d_name, size);
         }
     }
     (void)closedir(dir); /* it was only read */
@@ -462,9 +466,6 @@ void nat_cgroups_add_docker(const struct nat_layout *layout,
                             const char *id,
                             struct nat_group_list *io)
 {
-    for (size_t i = 0; i < layout->other_count; i++) {
-        add_group(io, layout->others[i].parent, id, layout->others[i].name, false);
-    }
     add_group(io, layout->pids, id, "pids", false);
     add_group(io, layout->devices, id, "devices", false);
     /* With v2, the only group is the last one too. */
@@ -473,11 +474,20 @@ void nat_cgroups_add_docker(const struct nat_layout *layout,
     }
 }
 
+void nat_cgroups_other(const struct nat_layout *layout,
+                       size_t index,
+                       const char *id,
+                       char out[static NAT_CGROUP_PATH_MAX])
+{
+    (void)snprintf(out, NAT_CGROUP_PATH_MAX, "%s/%s/%s/%s", layout->others_top,
+                   layout->others[index], layout->others_root, id); /* it fits */
+}
+
 bool nat_cgroups_has(const struct nat_layout *layout, const char *id)
 {
-    mu_auto_free struct nat_group_list *groups = PLUG_NEW(struct nat_group_list);
-    nat_cgroups_of(layout, id, groups);
-    return groups->count > 0 && exists(groups->v[0].path, "cgroup.procs");
+    struct nat_group_list groups;
+    nat_cgroups_of(layout, id, &groups);
+    return groups.count > 0 && exists(groups.v[0].path, "cgroup.procs");
 }
 
 /* Refuse a memory limit below the current usage. With v1, the kernel refuses such a limit

@@ -45,7 +45,7 @@ struct nat_group_list {
         char path[NAT_CGROUP_PATH_MAX];
         const char *name; /* of the hierarchy, such as "memory"; "" for v2 */
         bool is_v2, has_memory, has_devices;
-    } v[6 + NAT_OTHER_HIERARCHIES_MAX];
+    } v[6];
     size_t count;
 };
 void nat_cgroups_of(const struct nat_layout *layout,
@@ -59,6 +59,11 @@ void nat_cgroups_add_image(const struct nat_layout *layout,
 void nat_cgroups_add_docker(const struct nat_layout *layout,
                             const char *id,
                             struct nat_group_list *io);
+/* Name its group in the hierarchy layout->others[index]. */
+void nat_cgroups_other(const struct nat_layout *layout,
+                       size_t index,
+                       const char *id,
+                       char out[static NAT_CGROUP_PATH_MAX]);
 
 /* Does the container have its groups in this layout? Any thread. */
 bool nat_cgroups_has(const struct nat_layout *layout, const char *id);

@@ -37,11 +37,9 @@ struct nat_layout {
     /* v1: parents of further groups, which only containers of the type DOCKER have. The
      * first such container creates the parents. */
     char devices[256], pids[256];
-    /* The same for the hierarchies in which Muster sets nothing. systemd and Docker in
-     * Docker need them. */
-    struct {
-        char name[32], parent[256];
-    } others[NAT_OTHER_HIERARCHIES_MAX];
+    /* v1: the hierarchies in which Muster sets nothing. systemd and Docker in Docker need
+     * them, so those containers get a group at others_top/NAME/others_root/ID. */
+    char others[NAT_OTHER_HIERARCHIES_MAX][32], others_top[128], others_root[128];
     size_t other_count;
     bool has_joint_cpu; /* v1: cpu and cpuacct are one hierarchy */
 };
