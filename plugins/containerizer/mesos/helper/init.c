@@ -22,7 +22,9 @@ static size_t size_of_texts(char *const *texts)
 static char *put_texts(char *at, char *const *texts)
 {
     for (; *texts != NULL; texts++) {
-        at = stpcpy(at, *texts) + 1;
+        size_t size = strlen(*texts) + 1;
+        memcpy(at, *texts, size);
+        at += size;
     }
     return at;
 }
