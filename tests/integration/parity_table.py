@@ -57,7 +57,7 @@ ONLY_NATIVE = {"privileged"}
 TASKS = {
     "plain": ("plain", [], BRIDGE, ALL + CONFINEMENT + STREAMS + [("IPv6", "grep -s eth0 /proc/net/if_inet6 | wc -l", "0")]),
     "mounted": ("plain", parameters("user 1500", "volume /dangling"), {"container": {"volumes": [{"containerPath": "/etc/passwd", "hostPath": "$HOST/passwd", "mode": "RO"}]}}, [
-        ("home", "echo $HOME", "/home/dev"),
+        ("home", "echo $HOME", "/srv/dev"),
         ("behind a link", "grep -c ' /made/data ' /proc/mounts", "1")]),
     "named": ("named", [], {"args": ["one", "two words"]}, ALL + [("declared", "stat -c '%n %a %u:%g' /declared /declared/seed /undeclared/below")]),
     "number": ("number", parameters("group-add staff", "group-add 77", "workdir /opt/new", "entrypoint probe"), {}, PROCESS),

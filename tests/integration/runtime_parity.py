@@ -37,7 +37,7 @@ def observe(containerizer):
     chosen = {name: task for name, task in TASKS.items() if containerizer == "native" or name not in ONLY_NATIVE}
     with Both(containerizer) as c:
         host = prepare_host(c)
-        (host / "passwd").write_text("dev:x:1500:1500::/home/dev:/bin/sh\n")
+        (host / "passwd").write_text("dev:x:1500:1500::/srv/dev:/bin/sh\n")
         for name in sorted({task[0] for task in TASKS.values()}):
             c.add_image(name, [*layers(), [entry("dangling", link="/made/data")]], **IMAGES[name])
         for name, (image, parameters, fields, rows) in chosen.items():

@@ -27,7 +27,7 @@ HOSTS_VERSION = "v2" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else
 IS_GUEST = "MUSTER_TEST_GUEST" in os.environ
 PLACES = ("command", "exec", "health")
 ABSENT = "(absent)"
-PASSWD = "root:x:0:0::/root:/bin/sh\ndev:x:1500:1500::/home/dev:/bin/sh\n"
+PASSWD = "root:x:0:0::/root:/bin/sh\ndev:x:1500:1500::/srv/dev:/bin/sh\n"
 
 # name: (Docker's parameters, {path in the container: name on the host})
 TASKS = {
@@ -45,8 +45,8 @@ COUNTERS = re.compile(r"status (Vm|Rss|.*ctxt|SigQ|N?S?[PT]?g?id:|NS|PPid|Pid|Tg
                       r"text /sys/fs/cgroup/.*(usage|failcnt|peak|pressure|procs|tasks|threads)")
 # Texts that differ between any two runs, or only in their spelling.
 REPLACEMENTS = [(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b[0-9a-f]{64}\b|\b[0-9a-f]{12}\b", "ID"), (r"muster-(it|dockerd)-\w+", "TEST"), (r":\[\d+\]", ""),
-                (r"\b(172\.17|10\.8[78])\.0\.(\d+)", lambda found: "NET." + min(found[2], "2", key=int)), (r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"), (r"(\b|_)31\d\d\d\b|(?<=127\.0\.0\.1:)\d+", "PORT"),
-                (r"pts/\d+", "pts/N"), (r"::0\b", "::"), (r"(?m)^text /etc/resolv.conf\t(#.*)?\n", "")]
+                (r"\b(172\.17|10\.8[78])\.0\.(\d+)", lambda found: "NET." + min(found[2], "2", key=int)), (r"\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"),
+                (r"(\b|_)31\d\d\d\b|(?<=127\.0\.0\.1:)\d+", "PORT"), (r"pts/\d+", "pts/N"), (r"::0\b", "::"), (r"(?m)^text /etc/resolv.conf\t(#.*)?\n", "")]
 
 
 def image():
@@ -122,6 +122,7 @@ def observe(runtime, tasks):
             beside.kill()
             beside.wait()
             c.stop(app)
+            print(f"{runtime}: {task} has reported", flush=True)
     return views
 
 
@@ -171,10 +172,13 @@ echo "the status is $?"
 busybox poweroff -f
 """)
         init.chmod(0o755)
-        said = subprocess.run(["linux.uml", "mem=1500M", "rootfstype=hostfs", "ro", f"init={init}", f"uml_dir={work}", "con=null", "con0=null,fd:1", "quiet"],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace", env={**os.environ, "TMPDIR": "/dev/shm"}, check=False).stdout
-    print(said)
-    return "the status is 0" not in said
+        words = ["linux.uml", "mem=1500M", "rootfstype=hostfs", "ro", f"init={init}", f"uml_dir={work}", "con=null", "con0=null,fd:1", "quiet"]
+        has_passed = False
+        with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace", env={**os.environ, "TMPDIR": "/dev/shm"}) as guest:
+            for line in guest.stdout:
+                print(line, end="", flush=True)
+                has_passed |= "the status is 0" in line
+    return not has_passed
 
 
 def main(mode="", *tasks):
