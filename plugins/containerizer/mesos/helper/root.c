@@ -66,7 +66,7 @@ static int make_mounts(const struct nat_spec *spec, int root, struct nat_fault *
     const struct entry entries[] = {
         {"/proc", "proc", "proc", SAFE, NULL},
         {"/sys", "sysfs", "sysfs", is_privileged(spec) ? SAFE : SAFE | MS_RDONLY, NULL},
-        {"/dev", "tmpfs", "tmpfs", MS_NOSUID, "mode=755,size=64m"},
+        {"/dev", "tmpfs", "tmpfs", MS_NOSUID | MS_STRICTATIME, "mode=755,size=64m"},
         is_docker ? (struct entry){"/dev/pts", pts, NULL, MS_BIND, NULL} : new_terminals,
         {"/dev/shm", shm, NULL, MS_BIND, NULL},
         {"/dev/mqueue", "mqueue", "mqueue", SAFE, NULL},
@@ -83,9 +83,10 @@ static int make_mounts(const struct nat_spec *spec, int root, struct nat_fault *
 }
 
 /* The path must be a mount point. */
-static int make_read_only(int root, const char *path)
+static int restrict_mount(int root, const char *path, bool is_read_only)
 {
-    const unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY | SAFE;
+    const unsigned long flags =
+        MS_REMOUNT | MS_BIND | SAFE | (is_read_only ? MS_RDONLY : 0u);
     int place = nat_inside_open(root, path);
     return place < 0 ? -errno : mount_on(place, &(struct entry){.flags = flags});
 }
@@ -100,7 +101,7 @@ static int protect(int root, const char *path)
     }
     snprintf(self, sizeof(self), "/proc/self/fd/%d", place);
     int rc = mount_on(place, &(struct entry){.source = self, .flags = MS_BIND | MS_REC});
-    return rc < 0 ? rc : make_read_only(root, path);
+    return rc < 0 ? rc : restrict_mount(root, path, true);
 }
 
 /* Hide what a file contains, or what is in a directory. null_fd is the container's own
@@ -169,7 +170,7 @@ static int show_group(int root, const struct nat_view *v, bool is_writable)
         return rc < 0 ? rc : -errno;
     }
     rc = mount_on(place, &(struct entry){.source = v->path, .flags = MS_BIND});
-    rc = rc < 0 || is_writable ? rc : make_read_only(root, path);
+    rc = rc < 0 ? rc : restrict_mount(root, path, !is_writable);
     if (rc < 0 || strchr(v->name, ',') == NULL) {
         return rc;
     }
@@ -198,8 +199,8 @@ static int show_groups(const struct nat_spec *spec, int root, struct nat_fault *
     for (size_t i = 0; rc == 0 && i < spec->view_count; i++) {
         rc = show_group(root, &spec->views[i], is_privileged(spec));
     }
-    if (rc == 0 && is_v1) {
-        rc = make_read_only(root, CGROUPS);
+    if (rc == 0 && is_v1 && !is_privileged(spec)) {
+        rc = restrict_mount(root, CGROUPS, true);
     }
     return rc < 0 ? place_fault(CGROUPS, -rc, fault) : 0;
 }
