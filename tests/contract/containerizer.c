@@ -215,9 +215,7 @@ static void many_containers_run_at_the_same_time(void **state)
 static void exceeded_memory_limit_is_reported_as_oom(void **state)
 {
     struct world *w = *state;
-    if (factory->has_memory_limit == NULL || !factory->has_memory_limit()) {
-        skip();
-    }
+    world_need_memory_limit(w);
     struct run *r = run_launch(w, "x=a; while :; do x=$x$x; done");
     run_wait_exit(r);
     assert_true(r->how.oom);
@@ -230,7 +228,7 @@ static void usage_of_a_running_container_has_cpu_time_memory_and_processes(void 
     struct world *w = *state;
     struct mu_container_usage usage = {0};
     if (w->ops->usage == NULL) {
-        skip();
+        report_unclaimed("usage (the plugin has no usage)");
     }
     struct run *r = run_launch(w, "echo ready; while :; do :; done");
     run_wait_for_text(r, "stdout", "ready");
@@ -259,7 +257,7 @@ static void usage_of_an_unknown_container_is_refused(void **state)
     struct mu_error err;
     struct mu_container_id unknown = {"00000000-0000-4000-8000-000000000000"};
     if (w->ops->usage == NULL) {
-        skip();
+        report_unclaimed("usage (the plugin has no usage)");
     }
     assert_int_equal(w->ops->usage(kit.instance, &unknown, on_no_usage, NULL, &err),
                      -ESRCH);

@@ -222,7 +222,7 @@ static void program_runs_as_the_tasks_user(void **state)
 {
     struct world *w = *state;
     if (geteuid() != 0) {
-        skip();
+        report_skip("users (run as root)");
     }
     struct run *r = run_new(w);
     factory->fill(r->task, PLACE IDLE);
@@ -244,9 +244,7 @@ static void container_usage_includes_the_programs_memory_and_cpu_time(void **sta
 {
     struct program p;
     struct run *r = run_idle(*state);
-    if (factory->has_memory_limit == NULL || !factory->has_memory_limit()) {
-        skip();
-    }
+    world_need_memory_limit(*state);
     program_begin(&p, r,
                   "x=$(head -c 8000000 /dev/zero | tr '\\0' a); echo ready; "
                   "while :; do :; done",

@@ -84,7 +84,7 @@ static void terminal_belongs_to_the_tasks_user(void **state)
     struct world *w = *state;
     struct program p;
     if (geteuid() != 0) {
-        skip();
+        report_skip("users (run as root)");
     }
     struct run *r = run_new(w);
     factory->fill(r->task, IDLE);

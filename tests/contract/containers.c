@@ -162,7 +162,7 @@ void world_recover(struct world *w, struct run *const *known, size_t count, bool
                      .sandbox = known[i]->sandbox,
                      .env = &known[i]->env,
                      .agent_label = kit.host->work_dir(kit.host)},
-            .launched = launched};
+            .launched = launched && !known[i]->was_interrupted};
     }
     w->recovery_done = false;
     trace("recover(%zu known containers)", count);
@@ -213,6 +213,24 @@ struct mu_container_usage run_usage(struct run *r)
     return f.usage;
 }
 
+void world_need_memory_limit(struct world *w)
+{
+    bool has_limit = factory->has_memory_limit != NULL && factory->has_memory_limit();
+    /* An outside plugin claims a limit by reporting it. */
+    if (factory == &containerizer_other && w->ops->usage != NULL) {
+        struct run *r = run_launch(w, "sleep 1000");
+        struct figures f = {0};
+        if (w->ops->usage(kit.instance, &r->id, on_usage, &f, NULL) == 0) {
+            await(f.done);
+        }
+        has_limit = f.usage.mem_limit_bytes > 0;
+        run_destroy(r);
+    }
+    if (!has_limit) {
+        report_unclaimed("memory limits (the plugin reports none on this host)");
+    }
+}
+
 void run_destroy(struct run *r)
 {
     struct world *w = r->w;
@@ -222,6 +240,11 @@ void run_destroy(struct run *r)
     require_later(r->destroyed);
     kit_await(&kit, &r->destroyed, "the callback of destroy");
     assert_int_equal(r->destroy_status, 0);
+    /* A helper that a killed agent has left behind may need a moment to notice. */
+    for (unsigned i = 0;
+         r->recovered && i < kit.limit_ms / 25 && factory->is_left(&r->id); i++) {
+        kit_sleep(&kit, 25);
+    }
     require_rule(!factory->is_left(&r->id),
                  "Nothing is left of a container when the callback of destroy runs.",
                  "A process or another part of %s is left.", r->id.s);
@@ -269,12 +292,18 @@ static void add_scalar(struct mu_task_info *task, const char *name, int64_t mill
 
 struct run *run_new(struct world *w)
 {
+    return run_new_as(w, NULL);
+}
+
+struct run *run_new_as(struct world *w, const struct mu_container_id *id)
+{
     static unsigned serial;
     assert_true(w->run_count < RUNS_MAX);
     struct run *r = &w->runs[w->run_count++];
     r->w = w;
     snprintf(r->id.s, sizeof(r->id.s), "%08x-c0de-4000-8000-%012x", (unsigned)getpid(),
              ++serial);
+    r->id = id != NULL ? *id : r->id;
     r->task = mu_task_info_create();
     snprintf(r->task->id.s, sizeof(r->task->id.s), "contract.%u", serial);
     snprintf(r->task->framework_id.s, sizeof(r->task->framework_id.s), "contract-0000");
@@ -284,7 +313,7 @@ struct run *run_new(struct world *w)
     add_scalar(r->task, "mem", 64 * 1000);
     const char *work_dir = kit.host->work_dir(kit.host);
     r->sandbox = mu_xasprintf("%s/%s", work_dir, r->id.s);
-    assert_int_equal(mkdir(r->sandbox, 0755), 0);
+    assert_true(id != NULL || mkdir(r->sandbox, 0755) == 0);
     mu_pairs_add(&r->env, "GREETING", "hello world");
     mu_pairs_add(&r->env, "MESOS_TASK_ID", r->task->id.s);
     return r;

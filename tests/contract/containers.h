@@ -28,6 +28,7 @@ struct run {
     /* recovered_running: recover() has reported that the container runs. recovered_how:
      * recover() has reported how the container ended. */
     bool recovered_running, recovered_how;
+    bool was_interrupted;         /* for world_recover(): its launch had no answer */
     bool destroys_when_recovered; /* inside the callback, as the agent does */
     struct mu_container_exit how;
     char how_text[512];
@@ -69,6 +70,8 @@ int world_terminate(struct world *w, const struct mu_container_id *id);
 
 /* Create a run whose task has an id, a sandbox and resources, but no command yet. */
 struct run *run_new(struct world *w);
+/* The same for a container of an earlier process, or a new one if `id` is NULL. */
+struct run *run_new_as(struct world *w, const struct mu_container_id *id);
 struct mu_container_spec run_spec(const struct run *r);
 void run_ask_launch(struct run *r);
 /* Create a run with this shell command and request its launch. */
@@ -84,6 +87,8 @@ void run_on_launched(void *arg,
                      const struct mu_container_status *container);
 void run_on_destroyed(void *arg, int status, const char *error_text);
 struct mu_container_usage run_usage(struct run *r);
+/* Skip the test unless the plugin limits memory on this host. */
+void world_need_memory_limit(struct world *w);
 /* Destroy the container and check that nothing is left of it. */
 void run_destroy(struct run *r);
 

@@ -18,6 +18,7 @@
 #include "base/parse.h"
 #include "contract/report.h"
 #include "loader/loader.h"
+#include "system/clock.h"
 
 #define WALL_MS INT64_C(1400000000000)
 #define TURNS 20
@@ -233,10 +234,11 @@ static bool take_setting(struct kit *k, const char *argument)
         const char **text;
         uint32_t *ms;
     } settings[] = {
-        {"suite=", &k->suite, NULL},    {"image=", &k->image, NULL},
-        {"only=", &k->only, NULL},      {"pause=", &k->pause, NULL},
-        {"resume=", &k->resume, NULL},  {"timeout=", NULL, &k->limit_ms},
-        {"lease=", NULL, &k->lease_ms}, {"races=", NULL, &k->race_ms},
+        {"suite=", &k->suite, NULL},      {"image=", &k->image, NULL},
+        {"only=", &k->only, NULL},        {"pause=", &k->pause, NULL},
+        {"resume=", &k->resume, NULL},    {"timeout=", NULL, &k->limit_ms},
+        {"lease=", NULL, &k->lease_ms},   {"races=", NULL, &k->race_ms},
+        {"random=", NULL, &k->random_ms},
     };
     for (size_t i = 0; i < MU_COUNT_OF(settings); i++) {
         size_t len = strlen(settings[i].prefix);
@@ -259,7 +261,9 @@ void kit_load(struct kit *k, int argc, char **argv, uint32_t kind)
     /* Only muster-contract has a runner, whose users must not wait long in vain. */
     *k = (struct kit){.limit_ms = kind == 0 ? 10000 : TEST_LIMIT_MS,
                       .lease_ms = 30000,
-                      .race_ms = 3000};
+                      .race_ms = 3000,
+                      .random_ms = 10000,
+                      .seed = rt_clock_now_us() % 1000000000};
     if (argc < 2) {
         fail_load("a plugin's path is missing after", argv[0]);
     }
@@ -274,6 +278,10 @@ void kit_load(struct kit *k, int argc, char **argv, uint32_t kind)
             k->is_virtual = true;
         } else if (strcmp(argv[i], "durable") == 0) {
             k->is_durable = true;
+        } else if (strncmp(argv[i], "seed=", strlen("seed=")) == 0) {
+            if (mu_parse_u64(argv[i] + strlen("seed="), &k->seed, NULL) < 0) {
+                fail_load("a seed is a number, unlike", argv[i]);
+            }
         } else if (take_setting(k, argv[i])) {
             continue;
         } else if (k->skip_count == MU_COUNT_OF(k->skips) ||
@@ -299,6 +307,14 @@ static void assign_flags(struct kit *k)
     }
 }
 
+static const char *lasting_dir;
+
+static const char *lasting_work_dir(const struct mu_host *h)
+{
+    (void)h;
+    return lasting_dir;
+}
+
 void kit_host_open(struct kit *k)
 {
     k->world++;
@@ -310,6 +326,12 @@ void kit_host_open(struct kit *k)
     } else {
         k->th = test_host_open();
         k->host = k->th->host;
+    }
+    if (!k->is_virtual && k->lasting_dir != NULL) {
+        lasting_dir = k->lasting_dir;
+        k->table = *k->host;
+        k->table.work_dir = lasting_work_dir;
+        k->host = &k->table;
     }
 }
 

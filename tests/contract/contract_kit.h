@@ -26,13 +26,18 @@ struct kit {
     uint32_t limit_ms;                 /* of a wait for a callback */
     uint32_t lease_ms;                 /* of a wait for the end of a lease */
     uint32_t race_ms;                  /* for the rounds of a test of a race */
+    uint32_t random_ms;                /* for the sequences of a random test */
+    uint64_t seed;                     /* of the first sequence */
+    /* The work_dir of each host, for tests whose processes follow each other. NULL: each
+     * host has its own. */
+    const char *lasting_dir;
     bool is_virtual, is_durable, is_only_used;
     const struct mu_host *host;
     void *instance;
     /* Only for the real host. */
     struct test_host *th;
+    struct mu_host table; /* of the virtual host, or with lasting_dir */
     /* Only for the virtual host. */
-    struct mu_host table;
     uint64_t now_ms;
     struct mu_timer *timers; /* sorted by due time, then by start */
     int64_t wall_back_ms;    /* how far the wall clock was set back */

@@ -290,7 +290,7 @@ static void candidate_is_a_member_until_it_withdraws(void **state)
 {
     struct subject *s = *state;
     if (s->ops->watch_members == NULL) {
-        skip();
+        report_unclaimed("the list of masters (the plugin has no watch_members)");
     }
     assert_int_equal(s->ops->watch_members(kit.instance, heard_members, s, NULL), 0);
     require_later(s->has_member || s->has_no_member);
@@ -459,7 +459,7 @@ static void the_next_epoch_is_above_a_raised_one(void **state)
     struct subject *s = *state;
     struct mu_error err;
     if (s->ops->raise_epoch == NULL) {
-        skip();
+        report_unclaimed("raised epochs (the plugin has no raise_epoch)");
     }
     contend_ok(s, "a");
     wait_elected(s);
@@ -496,8 +496,7 @@ static void stop_answers_a_withdrawal_under_way(void **state)
 static void need_several_masters(void)
 {
     if ((kit.plugin->traits & MU_TRAIT_ALONE) != 0) {
-        report_skip("rivals and leases (with MU_TRAIT_ALONE, the election is only for "
-                    "one master)");
+        report_unclaimed(GAP_RIVALS);
     }
 }
 

@@ -23,16 +23,21 @@ static const char usage[] =
     "  timeout=SECONDS Wait so long for a callback (default: 10).\n"
     "  races=SECONDS   Repeat each takeover of a shared registry for so long, at most\n"
     "                  300 times (default: 3). A slow server needs more time.\n"
+    "  random=SECONDS  Run new sequences of random operations for so long in each such\n"
+    "                  test, and at least one (default: 10).\n"
+    "  seed=NUMBER     Begin with this sequence (default: a new one for each run).\n"
     "  virtual         Use a host that has only timers, with virtual time.\n"
     "  image=NAME      The containerizer needs this image, which must contain a shell.\n"
     "  only=PATTERN    Run only the tests whose names match, such as '*fence*'.\n"
-    "  skip=PATTERN    Leave out the tests whose names match.\n"
-    "  suite=NAME      Run only one suite of a containerizer: containerizer, exec or\n"
-    "                  terminal.\n"
+    "  skip=PATTERN    Leave out the tests whose names match, and accept that gap.\n"
+    "  suite=NAME      Run only one suite of a containerizer: containerizer, model, "
+    "exec\n"
+    "                  or terminal.\n"
     "\n"
     "The last line says what was not tested. MUSTER_TEST_LOG=debug shows the plugin's\n"
-    "log. Exits with 0 if all tests pass, with 1 if one fails, and with 2 if it cannot\n"
-    "run.\n";
+    "log. Exits with 0 if the plugin passes, with 1 if a test fails, and with 2 if it\n"
+    "cannot run. Exits with 3 if a rule that applies to the plugin could not be "
+    "tested.\n";
 
 /* Return false if no suite applies. */
 static bool run_suites(void)
@@ -46,8 +51,11 @@ static bool run_suites(void)
         bool applies;
     } suites[] = {
         {"election", election_suite, kind == MU_KIND_ELECTION},
+        {"election", election_model_suite, kind == MU_KIND_ELECTION},
         {"registry", registry_suite, kind == MU_KIND_REGISTRY},
+        {"registry", registry_model_suite, kind == MU_KIND_REGISTRY},
         {"containerizer", containerizer_suite, runs},
+        {"model", containerizer_model_suite, runs},
         {"exec", exec_suite, runs && ops->exec != NULL},
         {"terminal", terminal_suite, runs && ops->exec_resize != NULL},
     };
@@ -58,6 +66,11 @@ static bool run_suites(void)
             suites[i].run();
             has_run = true;
         }
+    }
+    if (runs && ops->exec_resize == NULL) {
+        runner_note_unclaimed(ops->exec == NULL
+                                  ? "exec (the plugin has no exec)"
+                                  : "terminals (the plugin has no exec_resize)");
     }
     return has_run;
 }
@@ -99,7 +112,7 @@ int main(int argc, char **argv)
     kit_check_flags(&kit);
     world_choose_factory();
     bool has_run = run_suites();
-    int status = has_run && runner_finish() > 0 ? 1 : 0;
+    int status = has_run ? runner_finish() : 0;
     if (has_run && !kit.is_only_used) {
         fprintf(stderr, "No test matches only=%s.\n", kit.only);
         status = 2;

@@ -3,10 +3,13 @@ if dep_cmocka.found()
     contract_world = static_library('contract_world', 'containers.c', 'containerizer_docker.c', 'containerizer_external.c', 'containerizer_mesos.c',
         'containerizer_other.c', 'contract_kit.c', 'programs.c', 'report.c', dependencies: test_dep)
     contract = executable('muster-contract', 'main.c', 'election.c', 'registry.c', 'registry_safety.c', 'runner.c', 'stores.c', 'containerizer.c', 'containerizer_exec.c',
-        'containerizer_terminal.c', link_with: contract_world, dependencies: [test_dep, dep_dl], install: true)
+        'containerizer_terminal.c', 'containerizer_model.c', 'election_model.c', 'registry_model.c', 'sequences.c', link_with: contract_world, dependencies: [test_dep, dep_dl], install: true)
 endif
 if dep_cmocka.found() and has_tests
-    patience = 'timeout=120' # for a busy machine
+    # The time limit is for a busy machine. The seed is fixed, so that a failure can be repeated.
+    patience = ['timeout=120', 'random=1', 'seed=1']
+    # Only root can test users.
+    as_anybody = ['-c', 'set -f; exec "$0" "$@" $([ "$(id -u)" = 0 ] || echo "skip=*_the_tasks_user")', contract]
     # [kind, plugin, name of the run, arguments]
     contract_runs = [
         ['election', 'in_memory', '', []],
@@ -22,12 +25,14 @@ if dep_cmocka.found() and has_tests
                 depends: plugin_targets[plugin], suite: run[1] == 'replicated_log' ? ['contract', 'threads'] : 'contract', timeout: 120)
         endif
     endforeach
-    foreach run : [['election', []], ['registry', ['durable']]]
+    # A commit to ZooKeeper has no time limit of its own, because the election ends the leadership. The model pauses the server too.
+    foreach run : [['election', []], ['registry', ['durable', 'skip=commit_is_not_acknowledged_while*']]]
         plugin = run[0] + '_zk'
         if plugin in plugin_targets
             test(plugin, find_program('../integration/with-zookeeper'),
-                args: ['--anywhere', 'sh', '-c', 'exec "$0" "$@" --zk=zk://$MUSTER_TEST_ZK/contract@', contract, plugin_targets[plugin], patience] + run[1],
-                depends: plugin_targets[plugin], suite: ['contract', 'zookeeper'], timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
+                args: ['--anywhere', 'sh', '-c', 'exec "$0" "$@" --zk=zk://$MUSTER_TEST_ZK/contract@ "pause=python3 $MUSTER_TEST_ZK_CONTROL freeze" "resume=python3 $MUSTER_TEST_ZK_CONTROL resume"',
+                    contract, plugin_targets[plugin], patience] + run[1],
+                depends: plugin_targets[plugin], suite: ['contract', 'zookeeper'], timeout: 400, env: ['PYTHONDONTWRITEBYTECODE=1'])
         endif
     endforeach
     if 'registry_replicated_log' in plugin_targets
@@ -45,18 +50,32 @@ if dep_cmocka.found() and has_tests
         endif
         if 'containerizer_mesos' in plugin_targets
             helper_arg = '--launcher_dir=@0@'.format(meson.project_build_root())
-            test('containerizer_mesos' + suffix, contract,
-                args: [plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg],
+            program = suffix == '' ? contract : find_program('sh')
+            first_args = suffix == '' ? [] : as_anybody
+            test('containerizer_mesos' + suffix, program,
+                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg],
                 depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'], timeout: 120)
-            test('containerizer_mesos_posix' + suffix, contract,
-                args: [plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg, '--launcher=posix'], env: ['MU_NATIVE_POSIX=1'],
+            test('containerizer_mesos_posix' + suffix, program,
+                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg, '--launcher=posix'], env: ['MU_NATIVE_POSIX=1'],
                 depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'] + variant, timeout: 120)
         endif
     endforeach
+    if 'containerizer_docker' in plugin_targets
+        test('containerizer_docker_model', find_program('../integration/with-dockerd'),
+            args: ['sh', '-c', '"$0" "$@" --docker_socket="$MUSTER_TEST_DOCKER_SOCKET"', contract, plugin_targets['containerizer_docker'], 'suite=model', patience],
+            depends: plugin_targets['containerizer_docker'], suite: ['contract', 'root', 'docker', 'docker_28', 'variant'], timeout: 300)
+    endif
+    if 'containerizer_mesos' in plugin_targets
+        test('containerizer_mesos_model', contract, args: [plugin_targets['containerizer_mesos'], 'suite=model', patience, helper_arg],
+            depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'root'], timeout: 300)
+    endif
     if 'containerizer_external' in plugin_targets
+        sample = ['--external_format=json', '--containerizer_path=@0@'.format(meson.project_source_root() / 'docs/examples/external-containerizer')]
+        # The sample script mounts no volumes. And a `launch` that outlives a killed agent can start its container after the next agent's `destroy`.
+        test('containerizer_external_model', contract, depends: plugin_targets['containerizer_external'],
+            args: [plugin_targets['containerizer_external'], 'suite=model', 'skip=*with_volumes*', 'skip=*over_restarts*', patience, sample], suite: ['contract', 'root', 'variant'], timeout: 300)
         test('containerizer_external', contract, depends: plugin_targets['containerizer_external'],
-            args: [plugin_targets['containerizer_external'], 'suite=containerizer', patience, '--external_format=json',
-                '--containerizer_path=@0@'.format(meson.project_source_root() / 'docs/examples/external-containerizer')],
+            args: [plugin_targets['containerizer_external'], 'suite=containerizer', patience, sample],
             suite: 'contract', timeout: 120)
     endif
 endif

@@ -289,8 +289,9 @@ static void second_instance_has_the_entries_and_the_epoch(void **state)
     struct subject second;
     struct answer a;
     if (!is_shared) {
-        report_skip("the fence between masters (the registry is not shared, so it is "
-                    "only for one master)");
+        report_unclaimed(
+            "the fence between masters (the registry is not shared, so it is "
+            "only for one master)");
     }
     open_store(&first, "master");
     /* Elections take epochs from clocks and counters, so all 64 bits count. */
@@ -314,7 +315,7 @@ static void next_reads_in_order_until_another_writer_comes(void **state)
 {
     (void)state;
     if (ops->next == NULL) {
-        skip();
+        report_unclaimed("reading in pieces (the plugin has no next)");
     }
     struct subject old;
     struct subject new;

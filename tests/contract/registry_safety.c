@@ -24,7 +24,6 @@
 #include "contract/report.h"
 #include "contract/stores.h"
 #include "contract/suites.h"
-#include "interfaces/app_registry.h"
 #include "store/registry_store.h"
 #include "system/clock.h"
 
@@ -215,10 +214,9 @@ static void takeover_during_a_large_commit_sees_it_whole_or_not_at_all(void **st
 _Noreturn static void be_writer(int fd, uint64_t epoch, unsigned acknowledged)
 {
     struct subject s;
-    kit_host_open(&kit);
     /* A registry on this host's disk must find the files of the process before. */
-    assert_int_equal(rmdir(kit.th->work_dir), 0);
-    assert_int_equal(symlink(getenv("TMPDIR"), kit.th->work_dir), 0);
+    kit.lasting_dir = getenv("TMPDIR");
+    kit_host_open(&kit);
     kit_create(&kit);
     kit_start(&kit);
     open_store(&s, "apps");
@@ -268,17 +266,8 @@ static void commit_is_whole_or_absent_after_its_process_was_killed(void **state)
 
 static void check_outage_code(const struct answer *a)
 {
-    if (registry_store_is_away(a->status)) {
-        return;
-    }
-    /* The rule is in back_ends.h, so it binds only a plugin with that interface. */
-    MU_AUTO_BUF(remedy, 1024);
-    require_rule(plug_sharing_of(kit.plugin, kit.instance, &remedy) != PLUG_SHARED,
-                 RULE_AWAY, "%s has ended with %s.", a->call,
-                 status_text(a->status, a->text));
-    report_skip(
-        "an outage of the server (the registry's error code would make the master "
-        "exit: use MU_E_UNAVAILABLE)");
+    require_rule(registry_store_is_away(a->status), RULE_AWAY, "%s has ended with %s.",
+                 a->call, status_text(a->status, a->text));
 }
 
 /* After an error, the core closes the store and tries again, as here. */

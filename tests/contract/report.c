@@ -117,6 +117,11 @@ void report_skip(const char *gap)
     end_test(gap != NULL ? OUTCOME_UNTESTED : OUTCOME_SKIPPED, gap != NULL ? gap : "");
 }
 
+void report_unclaimed(const char *ability)
+{
+    end_test(OUTCOME_UNCLAIMED, ability);
+}
+
 void report_numbers(const char *what, intmax_t is, intmax_t wanted)
 {
     require(is == wanted, "`%s` is %s, but must be %s.", what, status_text(is, NULL),

@@ -8,9 +8,15 @@
 
 #include <muster/abi.h>
 
-enum { REPORT_CALLS = 24, REPORT_TEXT = 600 };
+enum { REPORT_CALLS = 40, REPORT_TEXT = 600 };
 
-enum outcome { OUTCOME_NONE, OUTCOME_FAILED, OUTCOME_SKIPPED, OUTCOME_UNTESTED };
+enum outcome {
+    OUTCOME_NONE,
+    OUTCOME_FAILED,
+    OUTCOME_SKIPPED,   /* the rule does not apply */
+    OUTCOME_UNCLAIMED, /* the plugin does not claim the ability */
+    OUTCOME_UNTESTED,  /* the rule applies, and the plugin may break it */
+};
 
 /* This is in shared memory, so it outlives a test that crashes. */
 struct report {
@@ -20,6 +26,7 @@ struct report {
     char found[REPORT_TEXT];                   /* or the reason for a skip */
     char calls[REPORT_CALLS][REPORT_TEXT / 2]; /* a ring */
     size_t call_count;
+    char seed[80];     /* of a test with random operations */
     void (*end)(void); /* ends the test, and does not return */
 };
 
@@ -41,8 +48,13 @@ void report_rule(const char *rule);
 
 /* If rule is NULL, the rule of the test is violated. */
 _Noreturn MU_PRINTF(2, 3) void report_failure(const char *rule, const char *fmt, ...);
-/* The test does not apply. With a `gap`, the last line says that this was not tested. */
+/* The test does not apply. With a `gap`, the last line says that this was not tested, and
+ * the run does not pass. */
 _Noreturn void report_skip(const char *gap);
+/* The last line names the ability, but the run can pass. */
+_Noreturn void report_unclaimed(const char *ability);
+#define GAP_RIVALS                                                                       \
+    "rivals and leases (with MU_TRAIT_ALONE, the election is only for one master)"
 
 void report_numbers(const char *what, intmax_t is, intmax_t wanted);
 void report_bytes(const char *what, const void *is, const void *wanted, size_t len);

@@ -24,12 +24,13 @@
 #include "base/alloc.h"
 #include "contract/containers.h"
 #include "contract/report.h"
+#include "contract/sequences.h"
 
 /* So many tests in a row have waited in vain if the server is down. */
 enum { TIMEOUTS_MAX = 3, WORLDS_PER_TEST = 10 };
 
 static struct {
-    size_t passed, failed, left_out, abandoned;
+    size_t passed, failed, untested, abandoned;
     size_t timeouts; /* in a row */
     struct mu_strings gaps;
 } totals;
@@ -175,7 +176,7 @@ _Noreturn static void be_test(const struct contract_test *t)
 
 /* ---- the runner's process ---- */
 
-static void explain_end(int status)
+void runner_explain_end(int status)
 {
     int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     report->outcome = OUTCOME_FAILED;
@@ -244,7 +245,7 @@ static void run_one(const struct contract_test *t)
         exit(130);
     }
     if (status != 0 && report->outcome == OUTCOME_NONE) {
-        explain_end(status);
+        runner_explain_end(status);
     }
 }
 
@@ -277,6 +278,9 @@ static void print_failure(const char *name)
     print_line("[  FAILED  ] ", name);
     print_line("    Rule:  ", report->rule);
     print_line("    Found: ", report->found);
+    if (report->seed[0] != '\0') {
+        print_line("    Seed:  ", report->seed);
+    }
     puts("    Calls:");
     if (first > 0) {
         printf("        (%zu earlier lines)\n", first);
@@ -296,6 +300,11 @@ static void add_gap(const char *gap)
     mu_strings_add(&totals.gaps, gap);
 }
 
+void runner_note_unclaimed(const char *ability)
+{
+    add_gap(ability);
+}
+
 static bool is_left_out(const char *name)
 {
     uint32_t matches = 0;
@@ -306,7 +315,9 @@ static bool is_left_out(const char *name)
     bool is_chosen = kit.only == NULL || fnmatch(kit.only, name, 0) == 0;
     kit.is_only_used |= is_chosen;
     if (is_chosen && matches != 0) {
+        mu_auto_free char *gap = mu_xasprintf("%s (accepted with skip=)", name);
         printf("[ LEFT OUT ] %s\n", name);
+        add_gap(gap);
     }
     return !is_chosen || matches != 0;
 }
@@ -315,43 +326,54 @@ void runner_run(const struct contract_test *tests, size_t count)
 {
     for (const struct contract_test *t = tests; t < tests + count; t++) {
         if (is_left_out(t->name)) {
-            totals.left_out++;
             continue;
         }
         if (totals.timeouts == TIMEOUTS_MAX) {
             totals.abandoned++;
             continue;
         }
-        run_one(t);
+        if (t->steps > 0) {
+            sequences_search(t, run_one);
+        } else {
+            run_one(t);
+        }
         totals.timeouts = report->is_timeout ? totals.timeouts + 1 : 0;
         if (report->outcome == OUTCOME_FAILED) {
             totals.failed++;
             print_failure(t->name);
         } else if (report->outcome == OUTCOME_NONE) {
             totals.passed++;
-            printf("[       OK ] %s\n", t->name);
+            printf("[       OK ] %s%s%s\n", t->name, t->steps > 0 ? ", " : "",
+                   report->seed);
         } else {
-            printf("[  SKIPPED ] %s\n", t->name);
+            bool is_open = report->outcome == OUTCOME_UNTESTED;
+            totals.untested += is_open;
+            printf("[ %s ] %s\n", is_open ? "UNTESTED" : " SKIPPED", t->name);
         }
-        if (report->outcome == OUTCOME_UNTESTED) {
+        if (report->outcome == OUTCOME_UNTESTED || report->outcome == OUTCOME_UNCLAIMED) {
             add_gap(report->found);
         }
     }
 }
 
-size_t runner_finish(void)
+int runner_finish(void)
 {
+    bool is_complete = totals.untested == 0 && totals.passed > 0;
     if (totals.failed > 0) {
         printf("[  FAILED  ] %zu of %zu test(s).", totals.failed,
                totals.failed + totals.passed);
     } else {
-        printf("[  PASSED  ] %zu test(s).", totals.passed);
+        printf("[%s] %zu test(s).", is_complete ? "  PASSED  " : "INCOMPLETE",
+               totals.passed);
     }
     for (size_t i = 0; i < totals.gaps.count; i++) {
         printf(" NOT TESTED: %s.", totals.gaps.v[i]);
     }
-    if (totals.left_out > 0) {
-        printf(" NOT TESTED: %zu test(s) that the arguments leave out.", totals.left_out);
+    if (kit.suite != NULL) {
+        printf(" NOT TESTED: all suites but %s.", kit.suite);
+    }
+    if (kit.only != NULL) {
+        printf(" NOT TESTED: all tests but %s.", kit.only);
     }
     if (totals.abandoned > 0) {
         printf(" NOT TESTED: the last %zu test(s), because %d in a row got no answer. Is "
@@ -360,5 +382,5 @@ size_t runner_finish(void)
     }
     printf("\n");
     mu_strings_release(&totals.gaps);
-    return totals.failed;
+    return totals.failed > 0 ? 1 : is_complete ? 0 : 3;
 }

@@ -12,19 +12,22 @@ struct contract_test {
     const char *rule; /* a sentence; NULL: the name says it */
     void (*run)(void **state);
     int (*setup)(void **state), (*teardown)(void **state); /* may be NULL */
+    size_t steps; /* of a test with random operations (sequences.h); else 0 */
 };
 
 #define TEST_WITH(name, rule, setup, teardown)                                           \
     {                                                                                    \
-#name, rule, name, setup, teardown                                               \
+#name, rule, name, setup, teardown, 0                                            \
     }
 
 /* Run the tests that the arguments choose. */
 void runner_run(const struct contract_test *tests, size_t count);
 /* Run a test without output, and return true if it passes. */
 bool runner_probe(const struct contract_test *test);
-/* Print the last line. Return the number of failed tests. */
-size_t runner_finish(void);
+/* The last line names an ability that the plugin does not claim. */
+void runner_note_unclaimed(const char *ability);
+/* Print the last line. Return the exit status. */
+int runner_finish(void);
 
 /* ---- for tests ---- */
 
@@ -37,6 +40,9 @@ void helper_send(int fd, unsigned long long number);
 unsigned long long helper_receive(int fd);
 /* Kill the helper. Return its last number, or `last` if none was left to receive. */
 unsigned long long helper_kill(pid_t pid, int fd, unsigned long long last);
+
+/* Fail the test, because a process has ended with this wait status. This returns. */
+void runner_explain_end(int status);
 
 /* Run the commands of pause= and resume=. The runner resumes the server after a failure.
  */

@@ -7,6 +7,9 @@
 #include "contract/runner.h"
 
 void election_suite(void);
+void election_model_suite(void);
+void registry_model_suite(void);
+void containerizer_model_suite(void);
 void registry_suite(void);
 void registry_safety_suite(void); /* registry_suite() calls this */
 void containerizer_suite(void);

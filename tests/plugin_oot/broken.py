@@ -3,6 +3,7 @@
 A row is: the bug, the file, pairs of a text and its replacement, the test that must fail, and words of the violated rule.
 """
 import concurrent.futures
+import os
 import re
 import shutil
 
@@ -49,6 +50,24 @@ CONTAINERIZERS = [
      ["    *call = (struct call){.next = c->calls, .id", "if (*find(c, id) == NULL) { return; } *call = (struct call){.next = c->calls, .id"],
      "destroy_of_an_unknown", "unknown container"),
 ]
+# Only the random operations catch these.
+RANDOM = "random_operations_match"
+REGISTRIES += [
+    ("deletes the keys below a deleted one too", "registry.c", ['encode_key(s, "data/", key), NULL)', 'encode_key(s, "data/", key), key[1] == 0 ? encode_key(s, "data/", "a0") : NULL)'],
+     RANDOM, "all acknowledged commits"),
+    ("mixes the stores whose names begin alike", "registry.c", ['"%s/%s/", g->prefix', '"%s/%.4s/", g->prefix'], RANDOM, "one writer|all acknowledged commits"),
+    ("forgets the deletions when it repairs a commit", "registry.c", ['in_area(key, "staged/del/") != NULL', "false"], RANDOM, "each of them whole"),
+    ("keeps the staged operations of a dead commit", "registry.c", ["plan_unstaging(s, r->plan); /* an earlier", "/* an earlier"], RANDOM, "each of them whole"),
+][:0 if os.environ.get("TEST_SHORT") else None]
+CONTAINERIZERS += [
+    ("cuts variables at 255 bytes", "x.c", ['"%s=%s", name, value', '"%s=%.255s", name, value'], RANDOM, "its own variables"),
+    ("leaks the agent's environment", "x.c", ["(void)execve(shell, argv, env);", "for (; *env; env++) putenv(*env); (void)execv(shell, argv);", "#define TURN_MS", "int putenv(char *);\n#define TURN_MS"],
+     RANDOM, "its own variables"),
+    ("destroys all containers", "x.c", ["(void)box_kill(c, id, SIGKILL, NULL);", "for (struct box *b = c->boxes; b; b = b->next) (void)box_kill(c, &b->id, SIGKILL, NULL);"],
+     RANDOM, "another container"),
+    ("always sends SIGTERM", "x.c", ["kill(-b->pid, signal_number)", "kill(-b->pid, signal_number == SIGKILL ? SIGKILL : SIGTERM)"], RANDOM, "and signals"),
+    ("takes death by a signal for success", "x.c", ["(void)close(b->alive_fd);", "how.wait_status &= 0xff00; (void)close(b->alive_fd);"], RANDOM, "and signals"),
+][:1 if os.environ.get("TEST_SHORT") else None]
 
 
 def check_one(row, good, folder, compile_command, contract, env):
@@ -67,14 +86,15 @@ def check_one(row, good, folder, compile_command, contract, env):
     if file == "registry.c" and test != PAUSED:
         # A race shows only in some rounds, and a busy machine has time for few. The test ends at its first finding.
         limits += " --etcd_timeout=60secs races=600"
+    limits += " random=600 seed=1" if test == RANDOM else ""
     status, output = shell(f"{contract} 'only={test}*' {limits}", folder, env)
-    is_taught = re.search(rf"FAILED  \] {test}\w*\n    Rule: .*({rule}).*\n    Found: .+\n    Calls:\n        .+", output)
+    is_taught = re.search(rf"FAILED  \] {test}\w*\n    Rule: .*({rule}).*\n    Found: .+\n(    Seed:  seed=\d+.*\n)?    Calls:\n        .+", output)
     expect(status == 1 and is_taught, f"a plugin that {bug} is caught, with its rule and its calls", output)
 
 
 def check_broken(rows, good, tmp, compile_command, contract, env):
     """`good` has the sources. The tests that pause the server run alone."""
-    alone = ("leader_without_its_server", PAUSED)
+    alone = ("leader_without_its_server", PAUSED, RANDOM)
     jobs = [(row, good, tmp / f"broken-{row[3]}-{number}", compile_command, contract, env) for number, row in enumerate(rows)]
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         list(pool.map(lambda job: check_one(*job), [job for job in jobs if job[0][3] not in alone]))

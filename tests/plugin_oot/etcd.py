@@ -61,9 +61,11 @@ def check_contract(tmp, env, kind):
     runs = [""] if kind == "election" else [f"--etcd_timeout=60secs 'skip={PAUSED}*'", f"{IMPATIENT} 'only={PAUSED}*'"]
     with with_etcd(tmp, env, kind) as (_, env):
         for arguments in runs:
-            status, output = shell(f"{contract_of(kind)} timeout=120 {arguments}", tmp / "good", env)
-            rest = r" NOT TESTED: \d+ test\(s\) that the arguments leave out." if arguments else ""
-            expect(status == 0 and re.search(rf"PASSED  \] \d+ test\(s\).{rest}\n$", output), f"the {kind} passes the contract, and nothing is left untested", output)
+            status, output = shell(f"{contract_of(kind)} timeout=120 random=1 seed=1 {arguments}", tmp / "good", env)
+            expect(status == 0 and "[  PASSED  ]" in output and "[ UNTESTED ]" not in output, f"the {kind} passes the contract, and nothing is left untested", output)
+        without_pause = contract_of(kind).split(" pause=")[0]
+        status, output = shell(f"{without_pause} timeout=120 'only={'leader_without_its_server' if kind == 'election' else PAUSED}*'", tmp / "good", env)
+        expect(status == 3 and "add pause=" in output.splitlines()[-1], "a run that cannot pause the server does not pass", output)
 
 
 def check_bugs(tmp, env, kind, rows):

@@ -1,7 +1,7 @@
 if not get_option('static_plugins') and not sanitizing
-    test('plugin_oot', import('python').find_installation('python3'), suite: 'oot', timeout: 180, is_parallel: false,
+    test('plugin_oot', import('python').find_installation('python3'), suite: 'oot', timeout: 400, is_parallel: false,
         args: [files('oot.py'), find_program('meson').full_path(), meson.project_build_root(), meson.project_source_root(), get_option('prefix')])
-    test('plugin_etcd', import('python').find_installation('python3'), suite: ['oot', 'tools'], timeout: 300, is_parallel: false,
+    test('plugin_etcd', import('python').find_installation('python3'), suite: ['oot', 'tools'], timeout: 900, is_parallel: false,
         args: ['-B', files('etcd.py'), find_program('meson').full_path(), meson.project_build_root(), meson.project_source_root(), get_option('prefix')])
     # It mostly waits for measurements, so it runs beside other tests, with ports of its own.
     test('plugin_autoscale', find_program('../integration/with-own-network'), suite: ['integration', 'root'], timeout: 600, priority: 600,

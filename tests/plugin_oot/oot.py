@@ -230,9 +230,12 @@ def check_contracts(tmp, env):
     """The skeletons pass the installed suites, and damaged ones do not."""
     good = build(BACK_ENDS, tmp / "good", env)
     for kind in BACK_ENDS:
-        status, output = shell(guide("muster-contract ", f"{kind}_x.so") + " timeout=120", good, env)
+        status, output = shell(guide("muster-contract ", f"{kind}_x.so") + " timeout=120 random=1 seed=1", good, env)
         expect(status == 0 and int(re.search(r"PASSED  \] (\d+)", output)[1]) >= 14, f"{kind}_x passes its suite", output)
         expect("NOT TESTED" in output.splitlines()[-1], "the last line admits that a skeleton is not tested for a real cluster", output)
+    for arguments, words in ("'skip=*'", "accepted with skip="), ("'only=*with_volumes*'", "NOT TESTED: volumes"):
+        status, output = shell(f"muster-contract containerizer_x.so {arguments}", good, env)
+        expect(status == 3 and words in output.splitlines()[-1], f"a run with {arguments} does not pass, and says why", output)
     from broken import CONTAINERIZERS, check_broken  # it imports this file
     sources = build(["containerizer"], tmp / "sources", env)
     check_broken(CONTAINERIZERS, sources, tmp, "kind=containerizer; " + guide("cc ", "--libs muster)"), "muster-contract containerizer_x.so", env)
