@@ -188,10 +188,10 @@ def a_deploy_that_no_host_could_run_stores_nothing():
             check(status != 0 and "cpuset" in said and "--allow-docker-only" in said and stored() == before, what, said, stored())
 
         up = "up", "-d", "--remove-orphans"
-        accepted("a host with Docker takes the service", {"fixed": {"cpuset": "0"}}, *up)
-        accepted("the service is removed", {"web": stopped}, *up)
+        accepted("a host with Docker takes the service", {"web": {"cpuset": "0"}}, *up)
+        accepted("the service loses the setting", {"web": stopped}, *up)
         c.wait_quiet()
-        refused("a new service is refused", {"web": pinned, "dump": job}, *up)
+        refused("a new service is refused", {"web": stopped, "api": pinned, "dump": job}, *up)
         refused("a new job is refused", {"web": stopped, "dump": {**job, **pinned}}, *up)
         accepted("a service without instances is stored", {"web": {**pinned, **stopped}}, *up)
         refused("its first instance is refused", {"web": pinned}, *up)
