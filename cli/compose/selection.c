@@ -90,6 +90,15 @@ select_row(struct selecting *w, const json_t *row, const char *path, bool is_job
     }
 }
 
+char *verb_job_path(const json_t *row)
+{
+    char *path = mu_xasprintf("/%s", cli_text(row, "id"));
+    for (char *dot = path; (dot = strchr(dot, '.')) != NULL;) {
+        *dot = '/';
+    }
+    return path;
+}
+
 int verb_select(struct verb *v,
                 const json_t *project,
                 const char *action,
@@ -110,10 +119,7 @@ int verb_select(struct verb *v,
         }
     }
     json_array_foreach (json_object_get(project, "jobs"), i, row) {
-        mu_auto_free char *path = mu_xasprintf("/%s", cli_text(row, "id"));
-        for (char *dot = path; (dot = strchr(dot, '.')) != NULL;) {
-            *dot = '/';
-        }
+        mu_auto_free char *path = verb_job_path(row);
         select_row(&w, row, path, true);
     }
     if (status == CLI_DONE && json_array_size(orphans) > 0) {

@@ -12,6 +12,8 @@ struct verb_selection {
     bool is_whole;
 };
 
+/* The path of a row of the project's `jobs`. The caller frees it. */
+char *verb_job_path(const json_t *row);
 /* `project` is the response of cli_project_get(), and `action` one of its route. The
  * caller releases out->paths in any case. */
 int verb_select(struct verb *v,

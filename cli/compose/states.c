@@ -3,24 +3,17 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "cli/compose/removal.h"
 #include "cli/compose/selection.h"
 #include "cli/compose/unsent.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/jobs/runs.h"
+#include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
-
-static bool has_stopped_app(const json_t *project)
-{
-    size_t i;
-    const json_t *app;
-    bool has = false;
-    json_array_foreach (json_object_get(project, "apps"), i, app) {
-        has |= json_is_true(json_object_get(app, "stopped"));
-    }
-    return has;
-}
+#include "kit/texts.h"
 
 /* A folder's name may be that of a group which has nothing to do with its file. */
 int verb_check_project_is_meant(struct verb *v, const json_t *project)
@@ -98,6 +91,29 @@ static int report_no_work(struct verb *v, const char *action)
     return starts ? CLI_NOT_FOUND : CLI_DONE;
 }
 
+/* No `paths` means all. The restarted apps are left out, because `start` would run one
+ * that exits quickly a second time. */
+static void list_stopped(const json_t *project,
+                         const struct mu_strings *paths,
+                         struct mu_strings *out)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (json_object_get(project, "apps"), i, row) {
+        if (json_is_true(json_object_get(row, "stopped")) &&
+            (paths->count == 0 || plug_is_listed(paths, cli_text(row, "id")))) {
+            mu_strings_add(out, cli_text(row, "id"));
+        }
+    }
+    json_array_foreach (json_object_get(project, "jobs"), i, row) {
+        mu_auto_free char *path = verb_job_path(row);
+        if (json_is_true(json_object_get(row, "paused")) &&
+            (paths->count == 0 || plug_is_listed(paths, path))) {
+            mu_strings_add(out, path);
+        }
+    }
+}
+
 /* As under Compose, a restart also starts the stopped services. */
 static int
 restart_selection(struct verb *v, const json_t *project, const struct mu_strings *apps)
@@ -108,19 +124,56 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     }
     bool keeps_files = verb_has(v, VERB_KEEP_FILES) || verb_has(v, VERB_FORCE);
     int status = keeps_files ? CLI_DONE : verb_check_unsent(v);
+    struct mu_strings stopped = {0};
+    list_stopped(project, apps, &stopped);
     if (status == CLI_DONE) {
-        s->has_more_steps = has_stopped_app(project);
+        s->has_more_steps = stopped.count > 0;
         status = cli_project_act(s, v->group, "restart", apps);
     }
-    if (status != CLI_DONE || !has_stopped_app(project)) {
-        return status;
+    if (status == CLI_DONE && stopped.count > 0) {
+        s->wants_json = false;
+        s->out = s->err;
+        status = cli_project_act(s, v->group, "start", &stopped);
+        s->has_more_steps = false;
+        if (status == CLI_DONE) {
+            cli_say_done(s, true);
+        }
     }
-    s->wants_json = false;
-    s->out = s->err;
-    status = cli_project_act(s, v->group, "start", apps);
-    s->has_more_steps = false;
-    if (status == CLI_DONE) {
-        cli_say_done(s, true);
+    mu_strings_release(&stopped);
+    return status;
+}
+
+/* The leader runs a job only for a service that starts and waits for it. `before` has the
+ * project's jobs from before the start. */
+static int run_exited_job(struct verb *v, const json_t *before, const char *path)
+{
+    const json_t *job = cli_job_of_service(before, path);
+    if (!json_is_object(json_object_get(job, "lastRun")) ||
+        json_object_get(job, "schedule") != NULL ||
+        json_is_object(json_object_get(job, "activeRun"))) {
+        return CLI_DONE;
+    }
+    json_auto_t *after = cli_jobs_below(v->s, path);
+    const json_t *now = cli_job_of_service(after, path);
+    if (json_is_object(json_object_get(now, "activeRun")) ||
+        !cli_is(json_object_get(now, "lastRun"), "finishedAt",
+                cli_text(json_object_get(job, "lastRun"), "finishedAt"))) {
+        return CLI_DONE;
+    }
+    v->s->wants_json = false;
+    v->s->out = v->s->err;
+    return cli_run_and_follow(v->s, cli_text(job, "id"), NULL, NULL);
+}
+
+static int start_selection(struct verb *v, const struct mu_strings *apps)
+{
+    json_auto_t *jobs =
+        v->wishes.service_count > 0 ? cli_jobs_below(v->s, v->group) : NULL;
+    int status = cli_project_act(v->s, v->group, "start", apps);
+    for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
+        const char *path = "";
+        status = verb_service_id(v, v->wishes.services[i], &path);
+        status = status != CLI_DONE ? status : run_exited_job(v, jobs, path);
     }
     return status;
 }
@@ -143,6 +196,9 @@ static int act_on_selection(struct verb *v,
     }
     if (!has_services) {
         return report_no_work(v, action);
+    }
+    if (strcmp(action, "start") == 0) {
+        return start_selection(v, apps);
     }
     return strcmp(action, "restart") == 0 ? restart_selection(v, project, apps)
                                           : cli_project_act(v->s, v->group, action, apps);

@@ -172,7 +172,7 @@ const struct cli_command cli_area_compose[] = {
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
-     .summary = "start the stopped services",
+     .summary = "start the services that are stopped or have exited",
      .options = CLI_OPTIONS(
          VERB_WAIT, VERB_WAIT_TIMEOUT, VERB_FORCE, STATE_GUARDS, VERB_VERBOSE),
      VERB},

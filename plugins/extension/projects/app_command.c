@@ -89,6 +89,9 @@ void prj_app_command_fill(const struct prj_project *j,
             app->image_choice = MU_IMAGE_GIVEN;
         }
         MU_VEC_PUSH(&out->apps, app);
+        if (s->runs_again) {
+            mu_strings_add(&out->again, id);
+        }
     }
     if (replaces) {
         add_unfinished_apps(&j->survey, plan, out);
@@ -109,6 +112,8 @@ struct mu_command_request prj_app_command_request(const struct prj_app_command *
                                        .id_count = c->ids.count,
                                        .declared = (const char *const *)c->declared.v,
                                        .declared_count = c->declared.count,
+                                       .again = (const char *const *)c->again.v,
+                                       .again_count = c->again.count,
                                        .expected = &c->expected,
                                        .force = c->replaces};
 }
@@ -121,5 +126,6 @@ void prj_app_command_release(struct prj_app_command *c)
     MU_VEC_RELEASE(&c->apps);
     mu_strings_release(&c->ids);
     mu_strings_release(&c->declared);
+    mu_strings_release(&c->again);
     mu_pairs_release(&c->expected);
 }

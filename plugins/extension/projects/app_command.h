@@ -8,6 +8,7 @@
 struct prj_app_command { /* zeroed: empty */
     MU_VEC(const struct mu_app *) apps;
     struct mu_strings ids, declared;
+    struct mu_strings again; /* only for `start`, so no release record has it */
     struct mu_pairs expected;
     bool replaces; /* the running deployments in its way, and finishes their work */
 };

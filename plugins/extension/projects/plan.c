@@ -185,21 +185,53 @@ static bool is_suspended_by_hand(const struct prj_project *j)
     return is;
 }
 
+/* An app without `rerun` has asked to do its work only once. */
+static bool may_run_again(const struct prj_app *a)
+{
+    return a->given_up > 0 || (a->ended > 0 && a->now->reruns);
+}
+
+static void
+warn_of_exited(const struct mu_app *app, const char *why, struct prj_plan *plan)
+{
+    prj_plan_warn(plan,
+                  mu_xasprintf("%s %s. '%s' runs it again.", plug_app_name(app), why,
+                               plug_app_command(app, "restart", app->id + 1).s));
+}
+
+/* The scheduler starts all instances again, so it would replace those that still run. */
+static void plan_start_of_exited(const struct prj_app *a, struct prj_plan *plan)
+{
+    if (a->ended < a->instances) {
+        warn_of_exited(a->now, "has exited only in part, and is left alone", plan);
+    } else if (!may_run_again(a)) {
+        warn_of_exited(a->now, "has finished, and its 'rerun' is off", plan);
+    } else {
+        prj_plan_app(plan, PRJ_VERB_START, a->now, a->now)->runs_again = true;
+    }
+}
+
 static void plan_start(const struct prj_member *m,
-                       const struct mu_app *app,
+                       const struct prj_app *a,
                        bool is_named,
                        bool starts_all,
                        struct prj_plan *plan)
 {
-    if (plug_only_owns_volumes(app)) {
+    const struct mu_app *app = a->now;
+    if (app->instances > 0) {
+        if (a->ended > 0) {
+            plan_start_of_exited(a, plan);
+        }
+    } else if (plug_only_owns_volumes(app)) {
         if (is_named) {
             prj_plan_warn(plan, mu_xasprintf("%s was removed, and only keeps its "
                                              "volumes. Use 'muster compose up'.",
                                              plug_app_name(app)));
         }
     } else if (is_named || (m->count > 0 && (m->is_stopped || starts_all))) {
-        prj_plan_app(plan, PRJ_VERB_START, app, app)->after->instances =
-            m->count > 0 ? m->count : 1;
+        struct prj_app_step *step = prj_plan_app(plan, PRJ_VERB_START, app, app);
+        step->after->instances = m->count > 0 ? m->count : 1;
+        step->runs_again = may_run_again(a);
     } else if (m->count > 0) {
         prj_plan_warn(plan, mu_xasprintf("%s stays stopped, because somebody has scaled "
                                          "it to 0. To start it, name it.",
@@ -250,12 +282,12 @@ int prj_plan_switch(const struct prj_project *j,
     for (size_t i = 0; i < j->survey.apps.count; i++) {
         const struct mu_app *app = j->survey.apps.v[i].now;
         if (app->holds_only || (named->count > 0 && !plug_is_listed(named, app->id)) ||
-            (app->instances == 0) != (order->action == PRJ_DO_START)) {
+            (app->instances == 0 && order->action != PRJ_DO_START)) {
             continue;
         }
         if (order->action == PRJ_DO_START) {
-            plan_start(prj_book_member(&j->book, app->id), app, named->count > 0,
-                       starts_all, plan);
+            plan_start(prj_book_member(&j->book, app->id), &j->survey.apps.v[i],
+                       named->count > 0, starts_all, plan);
         } else if (order->action == PRJ_DO_RESTART) {
             (void)prj_plan_app(plan, PRJ_VERB_RESTART, app, NULL);
         } else {

@@ -42,6 +42,7 @@ struct prj_app_step {
     enum prj_verb verb;
     struct mu_app *before, *after; /* either may be NULL */
     int64_t pins_of_ms;            /* the version whose secrets and digests it gets */
+    bool runs_again;               /* its exited instances get successors */
 };
 
 struct prj_job_step {

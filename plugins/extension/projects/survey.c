@@ -134,6 +134,8 @@ static void survey_app(void *arg, const void *data)
         const struct prj_app a = {.now = mu_app_ref(row->app),
                                   .instances = row->app->instances,
                                   .running = row->running - row->unknown,
+                                  .ended = row->ended,
+                                  .given_up = row->given_up,
                                   .is_deploying = row->deployment_count > 0};
         MU_VEC_PUSH(&w->s.apps, a);
     }

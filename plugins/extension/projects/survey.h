@@ -33,6 +33,7 @@ struct prj_version {
 struct prj_app {
     const struct mu_app *now;
     uint32_t instances, running;
+    uint32_t ended, given_up; /* of struct mu_app_row */
     bool is_deploying;
     MU_VEC(struct prj_version) versions; /* newest first, and at least one */
 };
