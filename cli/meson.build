@@ -261,6 +261,7 @@ cli_sources = files(
     'compose/copy.c',
     'compose/dispatch.c',
     'compose/exec.c',
+    'compose/exits.c',
     'compose/images.c',
     'compose/instances.c',
     'compose/job_status.c',

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/exits.h"
 #include "cli/compose/instances.h"
 #include "cli/compose/job_status.h"
 #include "cli/compose/maintenance.h"
@@ -44,12 +45,15 @@ static bool fill_template(const char *text, const json_t *row, struct mu_buf *ou
             const json_t *value =
                 *text == '.' ? json_object_getn(row, text + 1, len - 1) : NULL;
             if (*text != '.' || !cmp_begins(end, "}}") ||
-                (row != NULL && !json_is_string(value))) {
+                (row != NULL && (value == NULL || json_is_array(value)))) {
                 return false;
             }
             if (row == NULL) {
                 append_title(out, text + 1, len - 1);
-            } else {
+            } else if (json_is_integer(value)) {
+                (void)mu_buf_printf(out, "%" JSON_INTEGER_FORMAT,
+                                    json_integer_value(value));
+            } else if (json_is_string(value)) {
                 cli_plain_append(out, json_string_value(value));
             }
             text = end + 2;
@@ -249,6 +253,7 @@ static void add_ports_to_row(const json_t *definition, json_t *row)
 struct listed {
     const char *id, *state, *status;
     const json_t *definition, *task; /* may be NULL */
+    int exit_code;                   /* 0 before the exit; may be CLI_NO_EXIT_CODE */
 };
 
 static const char *health_of_task(const json_t *definition, const json_t *task)
@@ -292,20 +297,45 @@ static void add_listed(const struct verb *v, const struct listed *l, json_t *row
         "Host", cli_text(l->task, "host"), "State", l->state, "Health", health, "Status",
         health[0] != '\0' ? json_sprintf("%s (%s)", l->status, health)
                           : json_string(l->status));
+    (void)json_object_set_new(
+        row, "ExitCode",
+        l->exit_code != CLI_NO_EXIT_CODE ? json_integer(l->exit_code) : json_null());
     add_ports_to_row(l->task != NULL ? l->definition : NULL, row);
     (void)json_array_append_new(rows, row);
 }
 
 static const char *state_of_idle_app(const json_t *app)
 {
-    if (cli_is(app, "status", "suspended") || cli_is(app, "status", "finished") ||
-        cli_integer(app, "given_up") > 0) {
+    if (verb_app_stays_idle(app)) {
         return "exited";
     }
     return cli_is(app, "status", "failing") ? "restarting" : "created";
 }
 
-static void add_app_rows(const struct verb *v, const json_t *app, json_t *rows)
+static bool needs_exit_code(const struct verb *v, const char *state)
+{
+    return strcmp(state, "exited") == 0 && is_state_wanted(v, state);
+}
+
+static int add_idle_app_row(struct verb *v, const json_t *app, json_t *rows)
+{
+    struct listed l = {
+        .id = cli_text(app, "id"),
+        .state = state_of_idle_app(app),
+        .status = cli_is(app, "status", "suspended") ? "Exited" : cli_text(app, "why"),
+        .definition = json_object_get(app, "definition")};
+    int status = CLI_DONE;
+    if (needs_exit_code(v, l.state)) {
+        status = verb_exit_code(v, l.id, app, &l.exit_code);
+        if (l.exit_code != CLI_NO_EXIT_CODE) {
+            l.status = mu_arena_printf(&v->texts.arena, "Exited (%d)", l.exit_code);
+        }
+    }
+    add_listed(v, &l, rows);
+    return status;
+}
+
+static int add_app_rows(struct verb *v, const json_t *app, json_t *rows)
 {
     size_t i;
     struct listed l = {.id = cli_text(app, "id"),
@@ -329,25 +359,25 @@ static void add_app_rows(const struct verb *v, const json_t *app, json_t *rows)
                             json_object_get(l.task, "why") != NULL ? "why" : "state");
         add_listed(v, &l, rows);
     }
-    if (i == 0) {
-        l.state = state_of_idle_app(app);
-        l.status = cli_is(app, "status", "suspended")  ? "Exited"
-                   : cli_is(app, "status", "finished") ? "Exited (0)"
-                                                       : cli_text(app, "why");
-        add_listed(v, &l, rows);
-    }
+    return i == 0 ? add_idle_app_row(v, app, rows) : CLI_DONE;
 }
 
-static void add_job_row(const struct verb *v, const json_t *job, json_t *rows)
+static int add_job_row(struct verb *v, const json_t *job, json_t *rows)
 {
     const struct verb_job_status status = verb_job_status(job, rt_clock_wall_ms());
-    const struct listed l = {
+    struct listed l = {
         .id = cli_text(job, "path"), .state = status.state, .status = status.text};
+    int result = CLI_DONE;
     if (status.state != NULL &&
         (verb_has(v, VERB_ALL) || !json_is_true(json_object_get(job, "once")))) {
+        if (needs_exit_code(v, l.state) &&
+            !cli_is(json_object_get(job, "lastRun"), "status", "SUCCESS")) {
+            result = verb_exit_code(v, l.id, NULL, &l.exit_code);
+        }
         add_listed(v, &l, rows);
     }
     free(status.text);
+    return result;
 }
 
 static int gather_rows(struct verb *v, json_t *rows)
@@ -373,13 +403,14 @@ static int gather_rows(struct verb *v, json_t *rows)
         }
         json_auto_t *app = NULL;
         status = cli_view_app(v->s, cli_text(row, "id"), &app);
-        add_app_rows(v, app, rows);
+        status = status != CLI_DONE ? status : add_app_rows(v, app, rows);
     }
     json_auto_t *jobs =
         status == CLI_DONE && !is_down ? cli_jobs_below(v->s, v->group) : NULL;
     json_array_foreach (jobs, i, row) {
-        if (is_whole || json_object_get(named, cli_text(row, "path")) != NULL) {
-            add_job_row(v, row, rows);
+        if (status == CLI_DONE &&
+            (is_whole || json_object_get(named, cli_text(row, "path")) != NULL)) {
+            status = add_job_row(v, row, rows);
         }
     }
     return status;

@@ -2,6 +2,7 @@
 #include "cli/logs/writers.h"
 
 #include <string.h>
+#include <sys/wait.h>
 
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
@@ -9,6 +10,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "peers/older/words.h"
 
 enum { CRASHES_SHOWN = 3 };
 
@@ -43,6 +45,21 @@ static json_t *ask_for_writers(struct writer_search *q, const char *route, const
             rc < 0 ? cli_refuse_unreachable(q->s, &err) : cli_reply_explain(q->s, &r);
     }
     return NULL;
+}
+
+/* Marathon's API and a leader of 0.6.0 tell the code only in a sentence. */
+static int read_exit_code(const json_t *code, const char *message)
+{
+    enum { SIGNAL_BASE = 128 };
+    uint16_t found;
+    if (json_is_integer(code)) {
+        return (int)json_integer_value(code);
+    }
+    if (!plug_older_wait_status(message, &found)) {
+        return CLI_NO_EXIT_CODE;
+    }
+    int status = found;
+    return WIFSIGNALED(status) ? SIGNAL_BASE + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 /* ---- apps ---- */
@@ -88,11 +105,19 @@ static void find_app_writers(struct writer_search *q, const char *id)
     }
     json_array_foreach (tasks, i, task) {
         if (json_object_get(task, "started") != NULL || cli_is(task, "state", "failed")) {
-            q->cb(q->arg,
-                  &(struct cli_writer){cli_text(task, "id"), cli_text(task, "host"),
-                                       cli_is(task, "state", "unknown") ||
-                                           cli_is(task, "state", "unreachable"),
-                                       !q->is_repeated && is_past_writer(tasks, task)});
+            const struct cli_writer w = {
+                .task = cli_text(task, "id"),
+                .host = cli_text(task, "host"),
+                .path = id,
+                .ended = json_string_value(json_object_get(task, "ended")),
+                .exit_code = read_exit_code(json_object_get(task, "exit_code"),
+                                            cli_text(task, "why")),
+                .was_killed = !cli_is(task, "state", "finished") &&
+                              !cli_is(task, "state", "failed"),
+                .is_away = cli_is(task, "state", "unknown") ||
+                           cli_is(task, "state", "unreachable"),
+                .is_past = !q->is_repeated && is_past_writer(tasks, task)};
+            q->cb(q->arg, &w);
         }
     }
     /* A new leader knows only this one of the ended tasks. */
@@ -100,8 +125,14 @@ static void find_app_writers(struct writer_search *q, const char *id)
         i == 0 && !q->is_repeated ? ask_for_writers(q, "/v2/apps", id) : NULL;
     const json_t *last = json_object_get(json_object_get(app, "app"), "lastTaskFailure");
     if (last != NULL) {
-        q->cb(q->arg, &(struct cli_writer){.task = cli_text(last, "taskId"),
-                                           .host = cli_text(last, "host")});
+        const struct cli_writer w = {.task = cli_text(last, "taskId"),
+                                     .host = cli_text(last, "host"),
+                                     .path = id,
+                                     .ended = cli_text(last, "timestamp"),
+                                     .exit_code =
+                                         read_exit_code(NULL, cli_text(last, "message")),
+                                     .is_last_failure = true};
+        q->cb(q->arg, &w);
     }
 }
 
@@ -142,12 +173,13 @@ bool cli_job_is_shown(const json_t *job, const char *path)
 }
 
 static void
-find_job_writers(struct writer_search *q, const char *id, bool keeps_earlier_runs)
+find_job_writers(struct writer_search *q, const json_t *job, bool keeps_earlier_runs)
 {
     size_t i, k;
     const json_t *run, *task;
     bool has_newer = false;
-    mu_auto_free char *route = mu_xasprintf("/muster/jobs/%s/runs?limit=10", id);
+    mu_auto_free char *route =
+        mu_xasprintf("/muster/jobs/%s/runs?limit=10", cli_text(job, "id"));
     json_auto_t *answer = ask_for_writers(q, route, "");
     json_array_foreach (json_object_get(answer, "runs"), i, run) {
         bool is_past = has_newer && !keeps_earlier_runs && !q->is_repeated &&
@@ -155,10 +187,19 @@ find_job_writers(struct writer_search *q, const char *id, bool keeps_earlier_run
         json_array_foreach (json_object_get(run, "tasks"), k, task) {
             if (cli_text(task, "startedAt")[0] != '\0') {
                 has_newer = true;
-                q->cb(q->arg,
-                      &(struct cli_writer){cli_text(task, "id"), cli_text(task, "host"),
-                                           json_is_true(json_object_get(run, "unknown")),
-                                           is_past});
+                const char *ended = cli_text(task, "finishedAt");
+                const struct cli_writer w = {
+                    .task = cli_text(task, "id"),
+                    .host = cli_text(task, "host"),
+                    .path = cli_text(job, "path"),
+                    .ended = ended[0] != '\0' ? ended : NULL,
+                    .exit_code =
+                        read_exit_code(json_object_get(task, "exitStatus"), NULL),
+                    .was_killed = json_is_true(json_object_get(run, "stoppedByUser")),
+                    .is_of_job = true,
+                    .is_away = json_is_true(json_object_get(run, "unknown")),
+                    .is_past = is_past};
+                q->cb(q->arg, &w);
             }
         }
     }
@@ -189,7 +230,7 @@ int cli_writers_each(struct cli_session *s,
             bool is_cron_service =
                 s->project != NULL && json_object_get(row, "schedule") != NULL;
             if (cli_job_is_shown(row, paths->v[i])) {
-                find_job_writers(&q, cli_text(row, "id"), is_named && is_cron_service);
+                find_job_writers(&q, row, is_named && is_cron_service);
             }
         }
     }

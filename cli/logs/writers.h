@@ -8,10 +8,18 @@
 
 struct cli_session;
 
+enum { CLI_NO_EXIT_CODE = -1 };
+
 struct cli_writer {
     const char *task, *host;
-    bool is_away; /* its host does not answer */
-    bool is_past; /* it has ended, and tells nothing about the present version */
+    const char *path;  /* of its app or job */
+    const char *ended; /* a time; NULL: it has not ended */
+    int exit_code;     /* after its end; may be CLI_NO_EXIT_CODE */
+    bool was_killed;   /* it has not ended by itself */
+    bool is_of_job;
+    bool is_last_failure; /* the leader knows no task of the app, but only this record */
+    bool is_away;         /* its host does not answer */
+    bool is_past;         /* it has ended, and tells nothing about the present version */
 };
 typedef void (*cli_writer_cb)(void *arg, const struct cli_writer *w);
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "apps/app_of_task.h"
 #include "apps/check_left_out.h"
@@ -205,6 +206,8 @@ void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out)
         if (is_over(s->state)) {
             out->ended_ms = s->wall_ms;
             out->why = s->message;
+            out->has_wait_status = s->end != MU_END_UNKNOWN;
+            out->wait_status = s->wait_status;
         }
         if (s->ip[0] != '\0') {
             out->ip = s->ip;
@@ -334,6 +337,17 @@ static void write_role(struct mu_jw *w, const struct mst_task_view *v)
     }
 }
 
+static void write_exit_code(struct mu_jw *w, const struct mst_task_view *v)
+{
+    enum { SIGNAL_BASE = 128 };
+    int status = v->wait_status;
+    if (v->has_wait_status) {
+        mu_jw_kv_int(w, "exit_code",
+                     WIFSIGNALED(status) ? SIGNAL_BASE + WTERMSIG(status)
+                                         : WEXITSTATUS(status));
+    }
+}
+
 void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
 {
     struct plug_task_name name;
@@ -363,6 +377,7 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     mst_write_time(w, "staged", v->staged_ms);
     mst_write_time(w, "started", v->started_ms);
     mst_write_time(w, "ended", v->ended_ms);
+    write_exit_code(w, v);
     mst_write_time(w, "version", v->version_ms);
     mu_jw_kv_milli(w, "cpus", v->cpus_milli);
     mst_write_bytes(w, "mem", v->mem_milli);

@@ -32,6 +32,8 @@ struct mst_task_view {
     uint32_t number;     /* as in struct mu_home_row */
     uint32_t role_check; /* enum mu_role_check */
     int64_t staged_ms, started_ms, ended_ms, version_ms;
+    bool has_wait_status;
+    uint16_t wait_status; /* as from waitpid */
     int64_t cpus_milli, mem_milli;
     const uint16_t *ports;
     size_t port_count;

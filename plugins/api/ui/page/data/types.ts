@@ -544,6 +544,7 @@ export interface TaskRow {
   staged?: string; // When the task was launched.
   started?: string; // When the task started running.
   ended?: string; // When the task exited.
+  exit_code?: number; // Exit code, or 128 plus the number of the signal that killed the task. Absent if the task left none.
   version?: string; // App version that the task runs.
   cpus: number; // Reserved CPU cores.
   mem: number; // Reserved memory in bytes.

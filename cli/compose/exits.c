@@ -1,0 +1,68 @@
+/* See exits.h. */
+#include "cli/compose/exits.h"
+
+#include <string.h>
+
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/logs/writers.h"
+
+bool verb_app_stays_idle(const json_t *app)
+{
+    return cli_is(app, "status", "suspended") || cli_is(app, "status", "finished") ||
+           cli_integer(app, "given_up") > 0;
+}
+
+/* ---- the exit code ---- */
+
+struct last_exit {
+    struct verb *v;
+    const json_t *app;
+    const char *ended;
+    int code;
+    bool is_failure;
+};
+
+/* One code stands for all replicas, so a success must not hide the failure of another
+ * replica. A stopped app's version is the time of its stop. */
+static bool is_failure_of_replica(const json_t *app, const struct cli_writer *w)
+{
+    if (app == NULL || w->exit_code == 0) {
+        return false;
+    }
+    if (cli_is(app, "status", "suspended")) {
+        return strcmp(w->ended, cli_text(app, "version")) >= 0;
+    }
+    return !w->was_killed;
+}
+
+static void note_last_exit(void *arg, const struct cli_writer *w)
+{
+    struct last_exit *last = arg;
+    /* A stopped service may have run well after its last failure. */
+    if (w->ended == NULL ||
+        (w->is_last_failure && cli_integer(last->app, "given_up") == 0)) {
+        return;
+    }
+    bool is_failure = is_failure_of_replica(last->app, w);
+    if (is_failure == last->is_failure ? strcmp(w->ended, last->ended) > 0 : is_failure) {
+        last->ended = mu_arena_strdup(&last->v->texts.arena, w->ended);
+        last->code = w->exit_code;
+        last->is_failure = is_failure;
+    }
+}
+
+int verb_exit_code(struct verb *v, const char *path, const json_t *app, int *out_code)
+{
+    if (cli_is(app, "status", "finished")) {
+        *out_code = 0;
+        return CLI_DONE;
+    }
+    struct last_exit last = {.v = v, .app = app, .ended = "", .code = CLI_NO_EXIT_CODE};
+    struct mu_strings paths = {0};
+    mu_strings_add(&paths, path);
+    int status = cli_writers_each(v->s, &paths, false, note_last_exit, &last);
+    mu_strings_release(&paths);
+    *out_code = last.code;
+    return status;
+}
