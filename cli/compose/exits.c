@@ -13,6 +13,51 @@ bool verb_app_stays_idle(const json_t *app)
            cli_integer(app, "given_up") > 0;
 }
 
+static bool is_below_any(const char *id, const struct mu_strings *paths)
+{
+    for (size_t i = 0; i < paths->count; i++) {
+        if (cli_is_below(id, paths->v[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_app_exited(const json_t *app)
+{
+    int64_t tasks = cli_integer(app, "running") + cli_integer(app, "staged") +
+                    cli_integer(app, "unknown");
+    return tasks == 0 && json_array_size(json_object_get(app, "deployments")) == 0 &&
+           verb_app_stays_idle(app);
+}
+
+enum verb_activity verb_activity_of(struct verb *v, const struct mu_strings *paths)
+{
+    size_t i;
+    const json_t *row;
+    json_auto_t *jobs = cli_jobs_glance(v->s, v->group);
+    json_auto_t *answer = verb_glance(v->s, "/muster/apps?group=", v->group);
+    bool is_active = answer == NULL || jobs == NULL, is_scheduled = false;
+    json_array_foreach (json_object_get(answer, "apps"), i, row) {
+        is_active |= is_below_any(cli_text(row, "id"), paths) &&
+                     cli_row_is_service(row) && !has_app_exited(row);
+    }
+    json_array_foreach (jobs, i, row) {
+        for (size_t k = 0; k < paths->count; k++) {
+            if (cli_is_below(cli_text(row, "path"), paths->v[k]) &&
+                cli_job_is_shown(row, paths->v[k])) {
+                is_active |= json_is_object(json_object_get(row, "activeRun"));
+                is_scheduled |= json_is_true(
+                    json_object_get(json_object_get(row, "schedule"), "enabled"));
+            }
+        }
+    }
+    if (is_active) {
+        return VERB_ACTIVE;
+    }
+    return is_scheduled ? VERB_SCHEDULED : VERB_EXITED;
+}
+
 /* ---- the exit code ---- */
 
 struct last_exit {

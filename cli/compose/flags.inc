@@ -111,7 +111,8 @@ VERB_FLAG(VERB_IMAGES, "images", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_OUTPUT, "output", 'o', "FILE", CLI_FILE,
           "Write to this file.")
 VERB_FLAG(VERB_FOLLOW, "follow", 'f', NULL, CLI_NOTHING,
-          "Follow the logs, including those of instances that start later.")
+          "Follow the logs, including those of instances that start later, until the "
+          "services have exited.")
 VERB_FLAG(VERB_TAIL, "tail", 'n', "N", CLI_TEXT,
           "Begin with the last N lines of each instance. Default: all.")
 VERB_FLAG(VERB_SINCE, "since", 0, "TIME", CLI_TEXT,

@@ -8,6 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "cli/commands/progress.h"
+#include "cli/compose/exits.h"
 #include "cli/compose/instances.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -57,6 +59,7 @@ int verb_fill_log_wish(struct verb *v, struct cli_log_wish *wish)
     wish->shows_times = verb_has(v, CLI_TIMESTAMPS);
     wish->hides_names = verb_has(v, VERB_NO_PREFIX);
     wish->is_one_stream = true;
+    wish->shows_exits = true;
     for (size_t i = 0; wish->task == NULL && i < v->wishes.service_count; i++) {
         const char *id;
         int status = verb_service_id(v, v->wishes.services[i], &id);
@@ -69,6 +72,17 @@ int verb_fill_log_wish(struct verb *v, struct cli_log_wish *wish)
         mu_strings_add(&wish->paths, v->group);
     }
     return CLI_DONE;
+}
+
+struct follower {
+    struct verb *v;
+    const struct mu_strings *paths;
+};
+
+static int look_while_following(void *arg)
+{
+    const struct follower *f = arg;
+    return verb_activity_of(f->v, f->paths) == VERB_EXITED ? CLI_DONE : CLI_LOOK_AGAIN;
 }
 
 int verb_logs(struct verb *v)
@@ -94,6 +108,10 @@ int verb_logs(struct verb *v)
     int status =
         has_index ? verb_running_tasks(v, v->wishes.services[0], &tasks) : CLI_DONE;
     wish.task = has_index ? cli_text(json_array_get(tasks, 0), "id") : NULL;
+    /* The logs of a single instance end with it. */
+    struct follower follower = {v, &wish.paths};
+    wish.look = has_index ? NULL : look_while_following;
+    wish.arg = &follower;
     status = status != CLI_DONE ? status : verb_fill_log_wish(v, &wish);
     status = status != CLI_DONE ? status : cli_merged_logs(s, &wish);
     mu_strings_release(&wish.paths);

@@ -10,6 +10,7 @@
 #include "cli/apply/diff_text.h"
 #include "cli/commands/progress.h"
 #include "cli/commands/readiness.h"
+#include "cli/compose/exits.h"
 #include "cli/compose/images.h"
 #include "cli/compose/job_status.h"
 #include "cli/compose/logs.h"
@@ -119,18 +120,8 @@ static int look_while_attached(void *arg)
         }
         a->deployment = NULL;
     }
-    size_t i;
-    const json_t *row;
-    json_auto_t *answer = verb_glance(s, "/muster/apps?group=", a->v->group);
-    bool goes_on = answer == NULL;
-    json_array_foreach (json_object_get(answer, "apps"), i, row) {
-        for (size_t k = 0; k < a->wish.paths.count; k++) {
-            goes_on |= cli_is_below(cli_text(row, "id"), a->wish.paths.v[k]) &&
-                       cli_integer(row, "instances") > 0 &&
-                       !cli_is(row, "status", "finished");
-        }
-    }
-    return goes_on ? CLI_LOOK_AGAIN : CLI_DONE;
+    return verb_activity_of(a->v, &a->wish.paths) == VERB_ACTIVE ? CLI_LOOK_AGAIN
+                                                                 : CLI_DONE;
 }
 
 /* ---- the verb ---- */

@@ -7,6 +7,7 @@
 #include <muster/time.h>
 
 #include "apps/app_of_task.h"
+#include "base/alloc.h"
 #include "base/arena.h"
 #include "cli/commands/logs.h"
 #include "cli/exit_status.h"
@@ -44,7 +45,8 @@ struct merging {
     struct cli_session *s;
     const struct cli_log_wish *wish;
     struct cli_logs *logs;
-    json_t *seen; /* the keys are tasks */
+    json_t *seen;            /* task -> whether it has ended */
+    struct mu_strings exits; /* lines that wait for the last output of their tasks */
     struct mu_arena tasks, texts;
     MU_VEC(struct held_line) held;
     size_t held_bytes, task_count, name_width;
@@ -142,6 +144,32 @@ static void on_merged_line(const struct cli_log_line *line)
 
 /* ---- tasks ---- */
 
+static void note_exit(struct merging *m, const struct cli_writer *w)
+{
+    const json_t *known = m->wish->known;
+    bool is_news =
+        m->is_live || (known != NULL && json_object_get(known, w->task) == NULL);
+    if (!m->wish->shows_exits || !is_news || w->ended == NULL ||
+        json_is_true(json_object_get(m->seen, w->task))) {
+        return;
+    }
+    struct plug_task_name name;
+    mu_auto_free char *line =
+        w->exit_code != CLI_NO_EXIT_CODE
+            ? mu_xasprintf("%s exited with code %d", plug_task_name(w->task, &name),
+                           w->exit_code)
+            : mu_xasprintf("%s exited", plug_task_name(w->task, &name));
+    mu_strings_add(&m->exits, line);
+}
+
+static void print_exits(struct merging *m)
+{
+    for (size_t i = 0; i < m->exits.count; i++) {
+        cli_say(m->s, "%s", m->exits.v[i]);
+    }
+    mu_strings_release(&m->exits);
+}
+
 static void on_writer(void *arg, const struct cli_writer *w)
 {
     static const enum cli_colour colours[] = {CLI_GREEN, CLI_YELLOW, CLI_RED, CLI_BOLD};
@@ -152,11 +180,13 @@ static void on_writer(void *arg, const struct cli_writer *w)
                  "Warning: The logs of %s are missing, because %s does not respond.",
                  plug_task_name(w->task, &name), w->host);
     }
-    if (w->is_away || json_object_get(m->seen, w->task) != NULL) {
+    if (w->is_away) {
         return;
     }
-    (void)json_object_set_new(m->seen, w->task, json_true());
-    if (w->is_past && m->wish->since_ms == 0) {
+    note_exit(m, w);
+    bool is_new = json_object_get(m->seen, w->task) == NULL;
+    (void)json_object_set_new(m->seen, w->task, json_boolean(w->ended != NULL));
+    if (!is_new || (w->is_past && m->wish->since_ms == 0)) {
         return;
     }
     struct merged_task *t = mu_arena_calloc(&m->tasks, 1, sizeof(*t));
@@ -200,6 +230,7 @@ static int follow_writers(struct merging *m)
         if (rt_clock_now_ms() - looked_ms < WRITERS_EVERY_MS) {
             continue;
         }
+        print_exits(m);
         bool is_over = (w->until_ms != 0 && rt_clock_wall_ms() > w->until_ms) ||
                        (w->paths.count == 0 && cli_logs_are_over(m->logs));
         verdict = is_over ? CLI_DONE : w->look != NULL ? w->look(w->arg) : -1;
@@ -233,6 +264,7 @@ int cli_merged_logs(struct cli_session *s, const struct cli_log_wish *wish)
     print_held_lines(&m);
     m.is_live = true;
     status = status == CLI_DONE && wish->follows ? follow_writers(&m) : status;
+    print_exits(&m);
     int of_streams = cli_logs_close(m.logs);
     status = s->interrupt.caught != 0 ? CLI_INTERRUPTED : status;
     cli_interrupt_close(&s->interrupt);

@@ -16,6 +16,7 @@ struct cli_log_wish {
     const char *task;        /* a further one, or NULL */
     bool follows, shows_times, hides_names;
     bool is_one_stream; /* stderr goes to standard output too */
+    bool shows_exits;   /* a line tells the end of each task that it has followed */
     bool has_tail;
     uint64_t tail;              /* lines of each task */
     int64_t since_ms, until_ms; /* 0: no limit */

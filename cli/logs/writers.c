@@ -20,6 +20,7 @@ struct writer_search {
     cli_writer_cb cb;
     void *arg;
     int status;
+    bool has_missed; /* a response, which was no error because of is_repeated */
 };
 
 /* Returns NULL for what is missing or switched off, and after an error. */
@@ -39,6 +40,7 @@ static json_t *ask_for_writers(struct writer_search *q, const char *route, const
         return json_incref(json);
     }
     bool may_pass = q->is_repeated && (rc < 0 || a.status >= 500);
+    q->has_missed |= may_pass && a.status != 501;
     if (!may_pass && a.status != 404 && a.status != 501) {
         const struct cli_reply r = {.status = a.status, .json = json};
         q->status =
@@ -161,6 +163,13 @@ json_t *cli_jobs_below(struct cli_session *s, const char *path)
     return list_jobs_below(&(struct writer_search){.s = s}, path);
 }
 
+json_t *cli_jobs_glance(struct cli_session *s, const char *path)
+{
+    struct writer_search q = {.s = s, .is_repeated = true};
+    json_auto_t *jobs = list_jobs_below(&q, path);
+    return q.has_missed ? NULL : json_incref(jobs);
+}
+
 const json_t *cli_job_of_service(const json_t *jobs, const char *path)
 {
     const json_t *job = cli_find(jobs, "path", path);
@@ -211,7 +220,7 @@ int cli_writers_each(struct cli_session *s,
                      cli_writer_cb cb,
                      void *arg)
 {
-    struct writer_search q = {s, is_repeated, cb, arg, CLI_DONE};
+    struct writer_search q = {.s = s, .is_repeated = is_repeated, .cb = cb, .arg = arg};
     const json_t *row;
     for (size_t i = 0, k; i < paths->count; i++) {
         json_auto_t *group = ask_for_writers(&q, "/muster/apps?group=", paths->v[i]);

@@ -34,6 +34,8 @@ int cli_writers_each(struct cli_session *s,
  * without the jobs that Muster has created for itself. The
  * caller owns the list. */
 json_t *cli_jobs_below(struct cli_session *s, const char *path);
+/* The same, but a leader that does not respond gives NULL and no error message. */
+json_t *cli_jobs_glance(struct cli_session *s, const char *path);
 /* Lend the one of those rows that a service has become, or NULL. A one-off job may have
  * the path of an app, and is never a service. */
 const json_t *cli_job_of_service(const json_t *jobs, const char *path);

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import select
 import shutil
 import subprocess
 import tempfile
@@ -98,6 +99,30 @@ def engine_facts(container):
     return {f"engine.{key}": json.dumps(value) for key, value in facts.items()}
 
 
+class Running:
+    """A command in the background. Its output goes to `said` of the project."""
+
+    def __init__(self, project, process):
+        self.project, self.process, self.output = project, process, b""
+
+    def read(self):
+        check(select.select([self.process.stdout], [], [], 120)[0], f"{self.process.args} goes on, after:\n{self.output.decode()}")
+        piece = self.process.stdout.read(4096)
+        self.output += piece
+        self.project.said = self.output.decode(errors="replace")
+        return piece
+
+    def read_until(self, *texts):
+        while not all(text.encode() in self.output for text in texts):
+            check(self.read(), f"{self.process.args} prints {texts}, after:\n{self.output.decode()}")
+
+    def end(self):
+        """Wait for the command, and return its exit status."""
+        while self.read():
+            pass
+        return self.process.wait(120)
+
+
 class Project:
     """A copy of a project's folder. It runs on the cluster `c`, or under Docker Compose if that is None."""
 
@@ -139,10 +164,29 @@ class Project:
         if self.is_native:
             self.c.push(name)
 
-    def command(self, *words):
+    def surroundings(self):
         env = {**os.environ, "OUT": str(self.out), "DOCKER_BUILDKIT": "0", "MUSTER_URL": f"127.0.0.1:{self.c.api}" if self.c else ""}
-        done = subprocess.run(words, cwd=self.dir, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=400, check=False)
+        return {"cwd": self.dir, "env": env, "stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+
+    def program(self):
+        return [self.muster, "compose"] if self.c else [PEER]
+
+    def compose(self, *words):
+        return self.command(*self.program(), *words)
+
+    @contextlib.contextmanager
+    def begin(self, *words):
+        """As compose(), but yields a Running."""
+        with subprocess.Popen([*self.program(), *words], bufsize=0, **self.surroundings()) as process:
+            try:
+                yield Running(self, process)
+            finally:
+                process.kill()
+                if os.environ.get("VERBOSE"):
+                    print(*words, f"-> {process.returncode}\n{self.said}", flush=True)
+
+    def command(self, *words):
+        done = subprocess.run(words, text=True, timeout=400, check=False, **self.surroundings())
         self.said = done.stdout
         if os.environ.get("VERBOSE"):
             print(*words, f"-> {done.returncode}\n{done.stdout}", flush=True)
