@@ -55,11 +55,33 @@ static void print_config_names(struct verb *v, json_t *services)
     }
 }
 
+/* Docker Compose needs a condition in the long form of `depends_on`, and refuses an entry
+ * whose service the file lacks, even an optional one. */
+static void complete_dependencies(json_t *services)
+{
+    const char *name, *needed;
+    json_t *service, *rule;
+    void *next;
+    json_object_foreach (services, name, service) {
+        json_t *needs = json_object_get(service, "depends_on");
+        json_object_foreach_safe (needs, next, needed, rule) {
+            if (json_object_get(services, needed) == NULL) {
+                (void)json_object_del(needs, needed); /* it is there */
+            } else if (json_object_get(rule, "condition") == NULL) {
+                json_t *whole = json_pack("{ss}", "condition", "service_started");
+                (void)json_object_update(whole, rule); /* the rule may be null */
+                (void)json_object_set_new(needs, needed, whole);
+            }
+        }
+    }
+}
+
 static void print_config(struct verb *v, json_t *services)
 {
     struct cli_session *s = v->s;
     const char *format = cli_value(&s->args, VERB_FILE_FORMAT);
     json_auto_t *config = json_copy(json_object_get(v->outline, "config"));
+    complete_dependencies(services);
     (void)json_object_set(config, "services", services);
     if (verb_has(v, VERB_SERVICES) || verb_has(v, VERB_IMAGES) ||
         verb_has(v, VERB_LIST_VOLUMES) || verb_has(v, VERB_NETWORKS) ||

@@ -179,6 +179,31 @@ const char *verb_service_name(const struct verb *v, const char *id)
     return id + strnlen(id, strlen(v->group) + 1);
 }
 
+/* The keys of the result are the services without which this one cannot start. */
+static json_t *needs_of(const json_t *service)
+{
+    static const char *const lists[] = {"links", "volumes_from"};
+    static const char *const namespaces[] = {"network_mode", "pid", "ipc"};
+    size_t k;
+    const json_t *entry;
+    json_t *needs = json_object();
+    (void)json_object_update(needs,
+                             json_object_get(service, "depends_on")); /* may be absent */
+    for (size_t i = 0; i < MU_COUNT_OF(lists); i++) {
+        json_array_foreach (json_object_get(service, lists[i]), k, entry) {
+            const char *text = json_is_string(entry) ? json_string_value(entry) : "";
+            (void)json_object_setn_new(needs, text, strcspn(text, ":"), json_true());
+        }
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(namespaces); i++) {
+        const char *text = cli_text(service, namespaces[i]);
+        if (cmp_begins(text, "service:")) {
+            (void)json_object_set_new(needs, text + strlen("service:"), json_true());
+        }
+    }
+    return needs;
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): each service is visited once */
 static void
 add_chosen_service(const json_t *all, const char *name, bool with_needs, json_t *chosen)
@@ -188,7 +213,7 @@ add_chosen_service(const json_t *all, const char *name, bool with_needs, json_t 
         return;
     }
     (void)json_object_set(chosen, name, service);
-    json_t *needs = with_needs ? json_object_get(service, "depends_on") : NULL;
+    json_auto_t *needs = with_needs ? needs_of(service) : NULL;
     json_object_foreach (needs, name, rule) {
         add_chosen_service(all, name, true, chosen);
     }

@@ -44,6 +44,7 @@ scripts = [
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['native_deploys', 300, 'root docker'],
+    ['compose_interchange', 300, 'root compose_peer'],
     ['compose_merge', 300, 'root docker'],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],

@@ -132,6 +132,11 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
     if (target != NULL) {
         cmp_put_text(r, to, "source", source);
     }
+    /* Without this map, Docker Compose would not create a missing source when it reads
+     * the output of `config`. */
+    if (is_path) {
+        (void)inner_map(r, to, "bind");
+    }
     for (char *option = options; option != NULL; option = options) {
         options = cut_at(option, ',');
         if (is_among(option, "ro rw")) {

@@ -8,6 +8,7 @@
 #include "cli/translate/apps.h"
 #include "cli/translate/keys.h"
 #include "cli/translate/reading/references.h"
+#include "cli/translate/values.h"
 #include "kit/texts.h"
 
 struct outlining {
@@ -76,6 +77,13 @@ static json_t *outline_scalar(const struct outlining *o,
     }
     if (is_number && (row->form == CMP_WHOLE || row->form == CMP_NUMBER)) {
         return cmp_json_number(number);
+    }
+    /* Docker Compose takes the other modes as octal texts, but this one only as a number.
+     */
+    unsigned mode;
+    if (strcmp(row->path, CMP_SERVICE "volumes.tmpfs.mode") == 0 &&
+        cmp_parse_mode(n->text, true, &mode)) {
+        return json_integer(mode);
     }
     if (is_number && row->form == CMP_DURATION) {
         return json_sprintf("%.12gs", number / 1000);
