@@ -7,6 +7,7 @@
 
 #include "base/nearest.h"
 #include "base/parse.h"
+#include "cli/unsupported.h"
 
 bool cli_takes(const struct cli_command *command, enum cli_option option)
 {
@@ -71,9 +72,20 @@ static bool is_other_name(const char *typed, const char *option)
     return false;
 }
 
-static int
-fail_unknown(const struct cli_command *command, const char *arg, struct mu_error *err)
+/* `letter` points into `arg`, and is NULL for a long option. */
+static int fail_unknown(const struct cli_command *command,
+                        const char *arg,
+                        const char *letter,
+                        struct mu_error *err)
 {
+    const char *given = letter != NULL ? letter : arg + 2;
+    size_t len = letter != NULL ? 1 : strcspn(given, "=");
+    const char *advice = cli_advice_for_option(command->name, given, len);
+    if (advice != NULL) {
+        return mu_fail(err, MU_E_INVALID, "Muster does not support '%s %s%.*s'. %s",
+                       command->name, letter != NULL ? "-" : "--", (int)len, given,
+                       advice);
+    }
     /* Suggest only options that this command has. */
     const char *names[CLI_OPTION_COUNT];
     size_t count = 0;
@@ -184,7 +196,7 @@ static int take_long(struct reader *r, const char *arg, struct mu_error *err)
     size_t len = strcspn(arg + 2, "=");
     enum cli_option option = find_long(r->command, arg + 2, len);
     if (option == CLI_OPTION_COUNT) {
-        return fail_unknown(r->command, arg, err);
+        return fail_unknown(r->command, arg, NULL, err);
     }
     return take(r, option, arg[2 + len] == '=' ? arg + 3 + len : NULL, err);
 }
@@ -196,7 +208,7 @@ static int take_letters(struct reader *r, const char *arg, struct mu_error *err)
     for (const char *p = arg + 1; *p != '\0'; p++) {
         enum cli_option option = find_letter(r->command, *p);
         if (option == CLI_OPTION_COUNT) {
-            return fail_unknown(r->command, arg, err);
+            return fail_unknown(r->command, arg, p, err);
         }
         bool has_value = cli_option_row(option)->value != NULL;
         int status = take(r, option, has_value && p[1] != '\0' ? p + 1 : NULL, err);

@@ -19,6 +19,7 @@
 #include "cli/meant.h"
 #include "cli/needs.h"
 #include "cli/session.h"
+#include "cli/unsupported.h"
 #include "os/beyond_posix.h"
 
 /* The plugins of a secure cluster that this build leaves out (meson.build). */
@@ -79,7 +80,10 @@ static void print_group(struct cli_session *s, const char *group)
 static int refuse_word(struct cli_session *s, const char *group, const char *word)
 {
     mu_auto_free char *meant = cli_meant_in_group(group, word);
-    if (meant != NULL) {
+    const char *advice = cli_advice_for_verb(group, word);
+    if (advice != NULL) {
+        cli_error(s, "Muster does not support '%s %s'. %s", group, word, advice);
+    } else if (meant != NULL) {
         cli_error(s, "There is no command 'muster %s %s'. Did you mean 'muster %s'?",
                   group, word, meant);
     } else {

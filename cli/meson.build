@@ -255,6 +255,7 @@ cli_sources = files(
     'table/sites.c',
     'table/transfers.c',
     'table/watching.c',
+    'unsupported.c',
     'user_files.c',
     'compose/aliases.c',
     'compose/config.c',

@@ -1,10 +1,12 @@
 """Muster and Docker Compose understand each other's words. It needs no cluster.
 
-With COMPOSE_PEER, that program reads each output of `config` too."""
+With COMPOSE_PEER, that program reads each output of `config` too. `--record` stores the verbs and options of its help in compose_words.txt."""
 import json
 import os
 import pathlib
+import re
 import subprocess
+import sys
 import tempfile
 
 import cluster
@@ -13,6 +15,7 @@ from cluster import check
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 PEER = os.environ.get("COMPOSE_PEER")
 OURS = [os.path.abspath(cluster.MUSTER), "compose"]
+WORDS = TESTS / "integration/compose_words.txt"
 FORMS = """
 services:
   web:
@@ -102,5 +105,38 @@ def compose_reads_each_output_as_the_original():
         check_with_peer(path.parent)
 
 
-if __name__ == "__main__":
-    cluster.main(config_prints_the_forms_that_compose_needs, *[compose_reads_each_output_as_the_original] * bool(PEER))
+def options_in(text):
+    """The long and short options that a help text defines."""
+    return {word for line in re.findall(r"(?m)^ {2,6}((?:-\w, )?--[\w-]+)", text) for word in line.split(", ")}
+
+
+def words_of_peer():
+    """A line for each verb with its options. The first line has those before the verb."""
+    overview = output([PEER], "--help")
+    verbs = sorted(re.findall(r"(?m)^  ([a-z]+)  ", overview))
+    rows = [["compose", *sorted(options_in(overview))]] + [[verb, *sorted(options_in(output([PEER], verb, "--help")))] for verb in verbs]
+    return "".join(" ".join(row) + "\n" for row in rows)
+
+
+def is_refused_with_advice(*words):
+    done = run(OURS, *words)
+    return done.returncode == 1 and re.search(rf"does not support 'compose {' '.join(words)}'\. [A-Z].*\.\n", done.stderr)
+
+
+def each_word_of_compose_is_known_or_refused_with_advice():
+    check(not PEER or words_of_peer() == WORDS.read_text(), f"{WORDS.name} has the help of Compose")
+    forgotten = []
+    for verb, *options in map(str.split, WORDS.read_text().splitlines()):
+        words = [] if verb == "compose" else [verb]
+        described = run(OURS, *words, "--help")
+        if described.returncode != 0:
+            forgotten += [] if is_refused_with_advice(verb) else [verb]
+        else:
+            forgotten += [f"{verb} {option}" for option in set(options) - options_in(described.stdout) if not is_refused_with_advice(*words, option)]
+    check(not forgotten, "no verb or option is forgotten", forgotten)
+
+
+if sys.argv[1:] == ["--record"]:
+    WORDS.write_text(words_of_peer())
+elif __name__ == "__main__":
+    cluster.main(each_word_of_compose_is_known_or_refused_with_advice, config_prints_the_forms_that_compose_needs, *[compose_reads_each_output_as_the_original] * bool(PEER))

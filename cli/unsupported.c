@@ -1,0 +1,150 @@
+/* See unsupported.h. */
+#include "cli/unsupported.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+
+static const char redeploy[] = "Run 'muster compose up -d' after each change.";
+static const char no_push[] = "Leave it out, because 'up' uploads built images to the "
+                              "cluster, or publish them with 'docker compose push'.";
+static const char no_create[] = "Prepare the images with 'muster compose pull' and "
+                                "'build', and let 'up' create the containers.";
+static const char local_config[] = "Use 'docker compose config', which needs no cluster.";
+static const char local_build[] =
+    "Build with 'docker compose build', push the image, and name it in 'image'.";
+static const char choose_logs[] =
+    "Run 'up -d', and then 'muster compose logs -f' with the services that you want.";
+static const char no_ports[] =
+    "Leave it out, or deploy a service with 'up' and reach it with 'muster forward'.";
+static const char no_abort[] = "Run the service with 'muster compose run --rm SERVICE', "
+                               "which returns its exit code.";
+
+static const struct {
+    const char *verb, *advice;
+} verbs[] = {
+    {"attach",
+     "Follow the output with 'muster compose logs -f', or get a shell with 'exec'."},
+    {"bridge", "Use 'docker compose bridge', which needs no cluster."},
+    {"commit",
+     "Put the changes into a Dockerfile, and deploy it with 'muster compose up -d'."},
+    {"create", no_create},
+    {"events", "Use 'muster events', which shows those of the whole cluster."},
+    {"export",
+     "Write a directory to a tar archive with 'muster compose cp SERVICE:PATH -'."},
+    {"images", "Use 'muster compose ps -a --no-trunc', which lists the images."},
+    {"kill", "Use 'muster compose stop', or send a signal with 'muster compose exec "
+             "SERVICE kill -s SIGNAL 1'."},
+    {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
+              "visitors out."},
+    {"port", "Use 'muster compose ps', which lists the published ports."},
+    {"publish", "Use 'docker compose publish', which needs no cluster."},
+    {"push", no_push},
+    {"rm",
+     "Use 'muster compose down SERVICE', because a stopped service has no container."},
+    {"stats", "Use 'muster app list', which shows the use of CPU and memory."},
+    {"top", "Run 'muster compose exec SERVICE ps'."},
+    {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
+    {"volumes", "Use 'muster volume list'."},
+    {"wait", "Use 'muster compose logs -f', which ends when the services have exited."},
+    {"watch", redeploy},
+};
+
+static const struct {
+    const char *command, *name;
+    char letter;
+    const char *advice;
+} options[] = {
+    {"compose", "all-resources", 0,
+     "Leave it out, because only the resources that services use are deployed."},
+    {"compose", "parallel", 0,
+     "Leave it out, because the cluster decides how much runs at once."},
+    {"compose build", "builder", 0, local_build},
+    {"compose build", "check", 0,
+     "Use 'docker compose build --check', which needs no cluster."},
+    {"compose build", "memory", 'm', local_build},
+    {"compose build", "print", 0,
+     "Use 'docker compose build --print', which needs no cluster."},
+    {"compose build", "provenance", 0, local_build},
+    {"compose build", "push", 0, no_push},
+    {"compose build", "sbom", 0, local_build},
+    {"compose build", "ssh", 0,
+     "Write 'ssh: [default]' below 'build' in the Compose file."},
+    {"compose config", "environment", 0, local_config},
+    {"compose config", "hash", 0,
+     "Use 'muster compose diff' to see which services have changed."},
+    {"compose config", "lock-image-digests", 0, local_config},
+    {"compose config", "models", 0, local_config},
+    {"compose config", "no-consistency", 0, local_config},
+    {"compose config", "no-env-resolution", 0, local_config},
+    {"compose config", "no-interpolate", 0, local_config},
+    {"compose config", "no-normalize", 0, local_config},
+    {"compose config", "no-path-resolution", 0,
+     "Leave it out, because relative paths stay relative."},
+    {"compose config", "resolve-image-digests", 0, local_config},
+    {"compose config", "variables", 0, local_config},
+    {"compose cp", "all", 0,
+     "Leave it out, and give a container of 'run' its files through standard input or a "
+     "volume."},
+    {"compose down", "rmi", 0, "Leave it out, because a rollback may need the images."},
+    {"compose exec", "privileged", 0,
+     "Use '--user root', or 'muster compose run --cap-add NAME'."},
+    {"compose ps", "orphans", 0,
+     "Leave it out, because the list always includes orphans."},
+    {"compose run", "env-from-file", 0,
+     "Name the file in the service's 'env_file', or pass each variable with -e."},
+    {"compose run", "publish", 'p', no_ports},
+    {"compose run", "quiet", 'q', "Write 'muster compose --progress quiet run'."},
+    {"compose run", "remove-orphans", 0,
+     "Leave it out, and remove orphans with 'muster compose up -d --remove-orphans'."},
+    {"compose run", "service-ports", 'P', no_ports},
+    {"compose run", "use-aliases", 0,
+     "Deploy the service with 'up' if others must reach it by its name."},
+    {"compose scale", "no-deps", 0,
+     "Leave it out, because 'scale' starts no dependencies."},
+    {"compose up", "abort-on-container-exit", 0, no_abort},
+    {"compose up", "abort-on-container-failure", 0, no_abort},
+    {"compose up", "always-recreate-deps", 0,
+     "Name the dependencies too, and add --force-recreate."},
+    {"compose up", "attach", 0, choose_logs},
+    {"compose up", "attach-dependencies", 0, choose_logs},
+    {"compose up", "exit-code-from", 0, no_abort},
+    {"compose up", "menu", 0, "Leave it out, because there is no interactive menu."},
+    {"compose up", "no-attach", 0, choose_logs},
+    {"compose up", "no-start", 0, no_create},
+    {"compose up", "timeout", 't', "Set the service's 'stop_grace_period'."},
+    {"compose up", "watch", 'w', redeploy},
+};
+
+const char *cli_advice_for_verb(const char *group, const char *verb)
+{
+    for (size_t i = 0; strcmp(group, "compose") == 0 && i < MU_COUNT_OF(verbs); i++) {
+        if (strcmp(verbs[i].verb, verb) == 0) {
+            return verbs[i].advice;
+        }
+    }
+    return NULL;
+}
+
+static bool is_spelled(const char *name, size_t len, const char *whole)
+{
+    return strlen(whole) == len && strncmp(name, whole, len) == 0;
+}
+
+const char *cli_advice_for_option(const char *command, const char *name, size_t len)
+{
+    /* Each verb of Docker Compose has this option. */
+    if (strncmp(command, "compose ", strlen("compose ")) == 0 &&
+        is_spelled(name, len, "dry-run")) {
+        return "Leave it out, or use 'muster compose diff' to see what a deploy would "
+               "change.";
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(options); i++) {
+        if (strcmp(options[i].command, command) == 0 &&
+            (len == 1 ? options[i].letter == name[0]
+                      : is_spelled(name, len, options[i].name))) {
+            return options[i].advice;
+        }
+    }
+    return NULL;
+}
