@@ -270,6 +270,7 @@ cli_sources = files(
     'compose/logs.c',
     'compose/maintenance.c',
     'compose/mounts.c',
+    'compose/port.c',
     'compose/project.c',
     'compose/removal.c',
     'compose/run.c',

@@ -37,7 +37,6 @@ static const struct {
              "SERVICE kill -s SIGNAL 1'."},
     {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
               "visitors out."},
-    {"port", "Use 'muster compose ps', which lists the published ports."},
     {"publish", "Use 'docker compose publish', which needs no cluster."},
     {"push", no_push},
     {"rm",

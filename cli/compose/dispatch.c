@@ -15,6 +15,7 @@
 #include "cli/compose/lists.h"
 #include "cli/compose/logs.h"
 #include "cli/compose/maintenance.h"
+#include "cli/compose/port.h"
 #include "cli/compose/project.h"
 #include "cli/compose/run.h"
 #include "cli/compose/states.h"
@@ -31,7 +32,7 @@ enum verb_traits {
     NEEDS_PROJECT = 1 << 0,
     NEEDS_FILE = 1 << 1 | NEEDS_PROJECT,
     TAKES_SERVICES = 1 << 2,
-    TAKES_PROGRAM = 1 << 3, /* behind one service */
+    TAKES_PROGRAM = 1 << 3, /* or another word, behind one service */
     /* As under Compose, its progress goes to standard error. */
     REPORTS = 1 << 4,
     HAS_JSON = 1 << 5,
@@ -49,6 +50,7 @@ static const struct verb_row {
     {"down", verb_down, CHANGES},
     {"ls", verb_ls, HAS_JSON | HAS_DRY_RUN},
     {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
+    {"port", verb_port, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
     {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM},
     {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS},

@@ -127,6 +127,8 @@ VERB_FLAG(VERB_NO_PREFIX, "no-log-prefix", 0, NULL, CLI_NOTHING,
           "Do not prefix lines with the instance name.")
 VERB_FLAG(VERB_INDEX, "index", 0, "N", CLI_COUNT,
           "The instance number. 1 is the oldest.")
+VERB_FLAG(VERB_PROTOCOL, "protocol", 0, "PROTOCOL", CLI_TEXT,
+          "tcp or udp. Default: tcp.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,

@@ -9,6 +9,7 @@
 #include "cli/compose/instances.h"
 #include "cli/compose/job_status.h"
 #include "cli/compose/maintenance.h"
+#include "cli/compose/port.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -218,32 +219,25 @@ int verb_ls(struct verb *v)
 static void add_ports_to_row(const json_t *definition, json_t *row)
 {
     size_t i;
-    const json_t *entry,
-        *mappings =
-            json_object_get(json_object_get(definition, "container"), "portMappings");
+    const json_t *entry;
     json_auto_t *texts = json_array();
     json_t *publishers = json_array();
     json_array_foreach (json_object_get(definition, "expose"), i, entry) {
-        const json_t *mapping = cli_find(mappings, "name", cli_text(entry, "port"));
-        int inner = (int)cli_integer(
-            mapping != NULL ? mapping : json_array_get(mappings, 0), "containerPort");
-        int outer = (int)cli_integer(entry, "public");
-        const char *protocol = cli_is(entry, "protocol", "udp") ? "udp" : "tcp",
-                   *host = cli_text(entry, "host");
-        const char *address =
-            json_is_true(json_object_get(entry, "loopback")) ? "127.0.0.1" : "0.0.0.0";
-        if (outer > 0) {
+        const struct verb_exposure e = verb_exposure_of(definition, entry);
+        const char *host = cli_text(entry, "host");
+        if (e.outer > 0) {
             (void)json_array_append_new(
-                texts, json_sprintf("%s:%d->%d/%s", address, outer, inner, protocol));
+                texts,
+                json_sprintf("%s:%d->%d/%s", e.address, e.outer, e.inner, e.protocol));
         } else {
             (void)json_array_append_new(texts, json_sprintf("%s%s%d/%s", host,
                                                             host[0] != '\0' ? "->" : "",
-                                                            inner, protocol));
+                                                            e.inner, e.protocol));
         }
         (void)json_array_append_new(
             publishers,
-            json_pack("{sssisiss}", "URL", outer > 0 ? address : "", "TargetPort", inner,
-                      "PublishedPort", outer, "Protocol", protocol));
+            json_pack("{sssisiss}", "URL", e.outer > 0 ? e.address : "", "TargetPort",
+                      e.inner, "PublishedPort", e.outer, "Protocol", e.protocol));
     }
     mu_auto_free char *joined = cli_joined(texts);
     (void)json_object_set_new(row, "Ports", json_string(joined));

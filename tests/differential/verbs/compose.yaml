@@ -10,7 +10,7 @@ services:
   stubborn: {<<: *all, init: false, command: sleep 600, stop_grace_period: 1s}
   web:
     <<: *all
-    command: sh -c 'trap "exit 0" TERM; httpd -f -p 80 & wait'
-    ports: ["8471:80", "127.0.0.1:8472:81", "8473:53/udp"]
+    command: sh -c 'trap "exit 0" TERM; echo web >/tmp/index.html; httpd -f -p 82 -h /tmp & wait'
+    ports: ["8471:80", "127.0.0.1:8472:81", "8473:53/udp", "82"]
     volumes: ["data:/data", "named:/named", "/anonymous"]
 volumes: {data: {}, named: {name: verbs-own-name}, unused: {}}

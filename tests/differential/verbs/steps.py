@@ -2,6 +2,7 @@
 import re
 
 from cluster import wait
+from differential_kit import HOST
 
 
 def see(p, key, line, pattern=None):
@@ -41,7 +42,16 @@ def exited_services(p):
     states(p, "started")
 
 
+def ports(p):
+    for line in "web 80", "web 81", "--protocol udp web 53", "web 53", "web 99", "--index 2 web 80", "worker 80", "web http":
+        see(p, f"port {line}", f"port {line}", r"(?m)^[\d.]+:\d+$")
+    p.compose("port", "web", "82")
+    number = re.findall(r"(?m)^0.0.0.0:(\d+)$", p.said)[0]
+    wait(lambda: p.visit("busybox", "wget", "-qO-", f"http://{HOST}:{number}/") == "web", "the printed random port leads to the service", every=0.3)
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
     exited_services(p)
+    ports(p)
