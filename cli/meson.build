@@ -271,6 +271,7 @@ cli_sources = files(
     'compose/maintenance.c',
     'compose/mounts.c',
     'compose/port.c',
+    'compose/wait.c',
     'compose/project.c',
     'compose/removal.c',
     'compose/run.c',

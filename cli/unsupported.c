@@ -45,7 +45,6 @@ static const struct {
     {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
     {"volumes", "Use 'muster volume list'."},
-    {"wait", "Use 'muster compose logs -f', which ends when the services have exited."},
     {"watch", redeploy},
 };
 

@@ -22,6 +22,7 @@
 #include "cli/compose/stored.h"
 #include "cli/compose/up.h"
 #include "cli/compose/version.h"
+#include "cli/compose/wait.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -57,6 +58,7 @@ static const struct verb_row {
     {"restart", verb_restart, CHANGES},
     {"stop", verb_stop, CHANGES},
     {"start", verb_start, CHANGES},
+    {"wait", verb_wait, NEEDS_PROJECT | TAKES_SERVICES | REPORTS},
     {"diff", verb_diff, NEEDS_FILE | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"releases", verb_releases, NEEDS_PROJECT | HAS_JSON | HAS_DRY_RUN},
     {"rollback", verb_rollback, NEEDS_PROJECT | REPORTS | HAS_JSON},

@@ -129,6 +129,8 @@ VERB_FLAG(VERB_INDEX, "index", 0, "N", CLI_COUNT,
           "The instance number. 1 is the oldest.")
 VERB_FLAG(VERB_PROTOCOL, "protocol", 0, "PROTOCOL", CLI_TEXT,
           "tcp or udp. Default: tcp.")
+VERB_FLAG(VERB_DOWN_PROJECT, "down-project", 0, NULL, CLI_NOTHING,
+          "Afterwards stop the project as 'down' does.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,

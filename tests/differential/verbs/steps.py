@@ -1,7 +1,8 @@
 """What deploy scripts read from the verbs: exit statuses, and output that they parse."""
 import re
+import time
 
-from cluster import wait
+from cluster import check, wait
 from differential_kit import HOST
 
 
@@ -17,10 +18,6 @@ def states(p, key):
 
 def let_exit(p, service, code):
     p.say(f"_{service}.code", code)
-
-
-def await_exit(p, service):
-    wait(lambda: p.compose("ps", "--status=exited", "--services") == 0 and service in p.said.split(), f"{service} has exited", 120, every=0.3)
 
 
 def exited_services(p):
@@ -50,8 +47,27 @@ def ports(p):
     wait(lambda: p.visit("busybox", "wget", "-qO-", f"http://{HOST}:{number}/") == "web", "the printed random port leads to the service", every=0.3)
 
 
+def waits(p):
+    see(p, "wait.unknown", "wait nobody")
+    # Docker Compose does not say when it has begun to wait, and fails if the service has exited by then.
+    status = 1
+    while status == 1 and len(p.lines("_import")) < 6:
+        p.compose("start", "import")
+        with p.begin("wait", "import") as command:
+            time.sleep(1)
+            let_exit(p, "import", 4)
+            status = command.end()
+    p.say("wait", status)
+    if p.c:
+        check(p.compose("wait", "import") == 4, "the code of an earlier exit is known", p.said)
+        check(p.compose("wait", "--down-project", "import") == 4, "so it is with --down-project", p.said)
+        check(p.compose("ps", "-aq") == 0 and not p.said, "which takes the project down", p.said)
+    p.compose("up", "--wait")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
     exited_services(p)
     ports(p)
+    waits(p)
