@@ -257,6 +257,7 @@ cli_sources = files(
     'table/watching.c',
     'unsupported.c',
     'user_files.c',
+    'compose/aborts.c',
     'compose/aliases.c',
     'compose/config.c',
     'compose/copy.c',

@@ -17,8 +17,6 @@ static const char choose_logs[] =
     "Run 'up -d', and then 'muster compose logs -f' with the services that you want.";
 static const char no_ports[] =
     "Leave it out, or deploy a service with 'up' and reach it with 'muster forward'.";
-static const char no_abort[] = "Run the service with 'muster compose run --rm SERVICE', "
-                               "which returns its exit code.";
 
 static const struct {
     const char *verb, *advice;
@@ -100,13 +98,10 @@ static const struct {
      "Deploy the service with 'up' if others must reach it by its name."},
     {"compose scale", "no-deps", 0,
      "Leave it out, because 'scale' starts no dependencies."},
-    {"compose up", "abort-on-container-exit", 0, no_abort},
-    {"compose up", "abort-on-container-failure", 0, no_abort},
     {"compose up", "always-recreate-deps", 0,
      "Name the dependencies too, and add --force-recreate."},
     {"compose up", "attach", 0, choose_logs},
     {"compose up", "attach-dependencies", 0, choose_logs},
-    {"compose up", "exit-code-from", 0, no_abort},
     {"compose up", "menu", 0, "Leave it out, because there is no interactive menu."},
     {"compose up", "no-attach", 0, choose_logs},
     {"compose up", "no-start", 0, no_create},

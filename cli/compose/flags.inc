@@ -131,6 +131,12 @@ VERB_FLAG(VERB_PROTOCOL, "protocol", 0, "PROTOCOL", CLI_TEXT,
           "tcp or udp. Default: tcp.")
 VERB_FLAG(VERB_DOWN_PROJECT, "down-project", 0, NULL, CLI_NOTHING,
           "Afterwards stop the project as 'down' does.")
+VERB_FLAG(VERB_ABORT_ON_EXIT, "abort-on-container-exit", 0, NULL, CLI_NOTHING,
+          "Stop the services when one of them exits, and return its exit code.")
+VERB_FLAG(VERB_ABORT_ON_FAILURE, "abort-on-container-failure", 0, NULL, CLI_NOTHING,
+          "The same, but only for an exit code other than 0.")
+VERB_FLAG(VERB_EXIT_CODE_FROM, "exit-code-from", 0, "SERVICE", CLI_TEXT,
+          "Return the exit code of this service. Implies --abort-on-container-exit.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,

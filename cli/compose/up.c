@@ -10,6 +10,7 @@
 #include "cli/apply/diff_text.h"
 #include "cli/commands/progress.h"
 #include "cli/commands/readiness.h"
+#include "cli/compose/aborts.h"
 #include "cli/compose/exits.h"
 #include "cli/compose/images.h"
 #include "cli/compose/job_status.h"
@@ -96,11 +97,12 @@ struct attachment {
     struct verb *v;
     const char *deployment; /* NULL after its end */
     struct cli_log_wish wish;
+    struct verb_abort abort;
 };
 
 static void note_known_task(void *arg, const struct cli_writer *w)
 {
-    (void)json_object_set_new(arg, w->task, json_true());
+    (void)json_object_set_new(arg, w->task, json_boolean(w->ended != NULL));
 }
 
 /* The command ends if its release fails, or when no service runs any more. */
@@ -108,6 +110,10 @@ static int look_while_attached(void *arg)
 {
     struct attachment *a = arg;
     struct cli_session *s = a->v->s;
+    int status = verb_abort_look(&a->abort);
+    if (status != CLI_DONE || a->abort.is_due) {
+        return status;
+    }
     if (a->deployment != NULL) {
         json_auto_t *outcome = verb_glance(s, "/muster/deployments/", a->deployment);
         const json_t *failure = json_object_get(outcome, "failure");
@@ -122,6 +128,34 @@ static int look_while_attached(void *arg)
     }
     return verb_activity_of(a->v, &a->wish.paths) == VERB_ACTIVE ? CLI_LOOK_AGAIN
                                                                  : CLI_DONE;
+}
+
+static int show_logs(struct attachment *a)
+{
+    struct cli_session *s = a->v->s;
+    s->out = a->v->out;
+    s->err = a->v->err;
+    int status = cli_merged_logs(s, &a->wish);
+    if (status == CLI_INTERRUPTED) {
+        cli_hint(s, "Detached. The services keep running until 'muster compose stop'.");
+    }
+    return status;
+}
+
+/* A test that fails at once also fails its release. The caller wants the test's output
+ * and its code all the same. `status` is that of the release and the logs. */
+static int end_with_exit_code(struct attachment *a, int status, bool has_shown_logs)
+{
+    bool has_failed = status != CLI_DONE;
+    a->abort.ignores_known = has_failed;
+    int result = verb_abort_look(&a->abort);
+    if (result != CLI_DONE || (has_failed && !a->abort.is_due)) {
+        return has_failed ? status : result;
+    }
+    a->wish.follows = false;
+    result = has_shown_logs ? CLI_DONE : show_logs(a);
+    result = result != CLI_DONE ? result : verb_abort_finish(&a->abort);
+    return result != CLI_DONE ? result : status;
 }
 
 /* ---- the verb ---- */
@@ -187,7 +221,9 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
         .v = v,
         .wish = {
             .follows = true, .known = known, .look = look_while_attached, .arg = &a}};
-    int status = verb_fill_log_wish(v, &a.wish);
+    a.abort = (struct verb_abort){.v = v, .paths = &a.wish.paths, .known = known};
+    int status = verb_abort_prepare(&a.abort, attaches);
+    status = status != CLI_DONE ? status : verb_fill_log_wish(v, &a.wish);
     if (status == CLI_DONE && attaches) {
         status = cli_writers_each(s, &a.wish.paths, false, note_known_task, known);
     }
@@ -208,15 +244,15 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
         json_auto_t *project = verb_glance(s, "/muster/projects/", v->group + 1);
         verb_remind_of_maintenance(s, project);
     }
-    if (status == CLI_DONE && attaches) {
+    bool follows = status == CLI_DONE && attaches;
+    if (follows) {
         a.deployment = json_string_value(applied.deployment);
-        s->out = v->out;
-        s->err = v->err;
-        status = cli_merged_logs(s, &a.wish);
-        if (status == CLI_INTERRUPTED) {
-            cli_hint(s,
-                     "Detached. The services keep running until 'muster compose stop'.");
-        }
+        status = show_logs(&a);
+    }
+    bool is_failed_release =
+        status == CLI_FAILED && (applied.deployment != NULL || applied.release != NULL);
+    if (verb_abort_is_wanted(v) && (status == CLI_DONE || is_failed_release)) {
+        status = end_with_exit_code(&a, status, follows);
     }
     cli_applied_release(&applied);
     mu_strings_release(&a.wish.paths);

@@ -65,9 +65,32 @@ def waits(p):
     p.compose("up", "--wait")
 
 
+def aborts(p):
+    see(p, "abort.detached", "up -d --exit-code-from worker")
+    see(p, "abort.unknown", "up --exit-code-from nobody")
+    for options in "--abort-on-container-failure", "--exit-code-from import":
+        p.compose("stop")
+        with p.begin("up", *options.split()) as up:
+            up.read_until("worker works", "import works")
+            if "failure" in options:
+                let_exit(p, "import", 0)
+                up.read_until("exited with code 0")
+            let_exit(p, "worker", 3)
+            p.say(f"abort {options}", up.end())
+        states(p, f"abort {options}")
+    p.started.add("verbs-suite")
+    for number, code in enumerate((5, 0, 6)):
+        p.write("suite.env", f"CODE={code}\n")
+        option = "--abort-on-container-exit" if number == 2 else "--exit-code-from tests"
+        see(p, f"suite.{number}", f"-p verbs-suite -f suite.yaml up {option}", r"\| (result \d)")
+        see(p, f"suite.{number}", "-p verbs-suite ps --services", r"\w+")
+    p.compose("up", "--wait")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
     exited_services(p)
     ports(p)
     waits(p)
+    aborts(p)
