@@ -105,7 +105,6 @@ static const struct {
     {"compose up", "menu", 0, "Leave it out, because there is no interactive menu."},
     {"compose up", "no-attach", 0, choose_logs},
     {"compose up", "no-start", 0, no_create},
-    {"compose up", "timeout", 't', "Set the service's 'stop_grace_period'."},
     {"compose up", "watch", 'w', redeploy},
 };
 

@@ -13,6 +13,8 @@
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
+#include "cli/translate/deploy.h"
+#include "cli/translate/values.h"
 #include "kit/texts.h"
 
 /* A folder's name may be that of a group which has nothing to do with its file. */
@@ -27,6 +29,15 @@ int verb_check_project_is_meant(struct verb *v, const json_t *project)
               "No app of %s comes from a Compose file. If you mean this group, begin "
               "with 'muster compose -p %s'.",
               v->group, v->group + 1);
+    return CLI_CONFLICT;
+}
+
+static int refuse_grace(struct verb *v, const char *service)
+{
+    cli_error(v->s,
+              "--timeout cannot give '%s' more time than its stop_grace_period. "
+              "Release a longer one, or leave the flag out.",
+              service);
     return CLI_CONFLICT;
 }
 
@@ -58,11 +69,7 @@ check_grace(struct verb *v, const json_t *project, const struct mu_strings *apps
         uint64_t seconds = (uint64_t)cli_number(json_object_get(app, "definition"),
                                                 "taskKillGracePeriodSeconds");
         if (seconds < wanted) {
-            cli_error(v->s,
-                      "--timeout cannot give '%s' more time than its stop_grace_period. "
-                      "Release a longer one, or leave the flag out.",
-                      verb_service_name(v, cli_text(row, "id")));
-            return CLI_CONFLICT;
+            return refuse_grace(v, verb_service_name(v, cli_text(row, "id")));
         }
         longest = seconds > longest ? seconds : longest;
     }
@@ -73,6 +80,35 @@ check_grace(struct verb *v, const json_t *project, const struct mu_strings *apps
                  (int)longest);
     }
     return CLI_DONE;
+}
+
+/* The file counts too. Otherwise the flag would pass the first deploy, and then fail the
+ * stop of --abort-on-container-exit. */
+int verb_check_grace_of_up(struct verb *v)
+{
+    if (!verb_has(v, VERB_GRACE)) {
+        return CLI_DONE;
+    }
+    const char *name;
+    const json_t *service;
+    struct mu_strings apps = {0};
+    json_auto_t *project = NULL,
+                *services = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
+    int status = cli_project_get(v->s, v->group, false, &project);
+    json_object_foreach (services, name, service) {
+        int64_t grace_ms = CMP_STOP_GRACE_MS;
+        const char *written =
+            json_string_value(json_object_get(service, "stop_grace_period"));
+        bool is_known = written == NULL || cmp_parse_duration(written, &grace_ms);
+        if (status == CLI_DONE && is_known &&
+            (uint64_t)(grace_ms + 999) / 1000 < cli_count(&v->s->args, VERB_GRACE, 0)) {
+            status = refuse_grace(v, name);
+        }
+        mu_strings_add(&apps, cli_text(json_object_get(v->outline, "ids"), name));
+    }
+    status = status != CLI_DONE ? status : check_grace(v, project, &apps);
+    mu_strings_release(&apps);
+    return status;
 }
 
 static int report_no_work(struct verb *v, const char *action)

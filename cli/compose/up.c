@@ -288,6 +288,7 @@ int verb_up(struct verb *v)
                         "'muster compose scale'.");
         return CLI_USAGE;
     }
+    status = status != CLI_DONE ? status : verb_check_grace_of_up(v);
     if (status != CLI_DONE) {
         return status;
     }

@@ -36,6 +36,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_RECREATE,
                             VERB_NO_RECREATE,
                             VERB_RENEW,
+                            VERB_GRACE,
                             VERB_ABORT_ON_EXIT,
                             VERB_ABORT_ON_FAILURE,
                             VERB_EXIT_CODE_FROM,

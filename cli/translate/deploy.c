@@ -19,7 +19,6 @@
 #define BYTES_OF_MB 1048576.0
 /* The defaults of Swarm. */
 #define WATCH_MS 5000.0
-#define STOP_GRACE_MS 10000.0
 
 static double instance_count(const struct cmp_app *a)
 {
@@ -191,9 +190,10 @@ static void write_delays(struct cmp_app *a)
         cmp_json_set(a->json, "backoffSeconds", cmp_json_number(ceil(delay_ms / 1000)));
         cmp_json_set(a->json, "backoffFactor", json_integer(1));
     }
-    cmp_json_set(a->json, "taskKillGracePeriodSeconds",
-                 cmp_json_number(ceil(
-                     cmp_number(a->service, "stop_grace_period", STOP_GRACE_MS) / 1000)));
+    cmp_json_set(
+        a->json, "taskKillGracePeriodSeconds",
+        cmp_json_number(
+            ceil(cmp_number(a->service, "stop_grace_period", CMP_STOP_GRACE_MS) / 1000)));
 }
 
 static void

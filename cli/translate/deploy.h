@@ -5,6 +5,8 @@
 
 #include "cli/translate/apps.h"
 
+enum { CMP_STOP_GRACE_MS = 10000 }; /* the default of stop_grace_period */
+
 /* Instances, CPUs and memory. */
 void cmp_sizes_write(struct cmp_run *r, struct cmp_app *a);
 /* Constraints, restarts and updates. The app must have its volumes and ports.

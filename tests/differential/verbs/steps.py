@@ -87,6 +87,12 @@ def aborts(p):
     p.compose("up", "--wait")
 
 
+def timeouts(p):
+    see(p, "up -t", "up -d -t 1")
+    if p.c:
+        check(p.compose("up", "-d", "-t", "2") == 1 and "'stubborn'" in p.said, "-t promises no time that a service would not get", p.said)
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
@@ -94,3 +100,4 @@ def run(p):
     ports(p)
     waits(p)
     aborts(p)
+    timeouts(p)
