@@ -39,7 +39,7 @@ enum verb_traits {
     HAS_JSON = 1 << 5,
     /* It takes --dry-run before the verb, because it has a dry run or changes nothing. */
     HAS_DRY_RUN = 1 << 6,
-    CHANGES = NEEDS_PROJECT | TAKES_SERVICES | REPORTS | HAS_JSON,
+    CHANGES = NEEDS_PROJECT | TAKES_SERVICES | REPORTS | HAS_JSON | HAS_DRY_RUN,
 };
 
 static const struct verb_row {
@@ -47,7 +47,7 @@ static const struct verb_row {
     int (*run)(struct verb *v);
     unsigned traits;
 } verb_rows[] = {
-    {"up", verb_up, CHANGES | NEEDS_FILE | HAS_DRY_RUN},
+    {"up", verb_up, CHANGES | NEEDS_FILE},
     {"down", verb_down, CHANGES},
     {"ls", verb_ls, HAS_JSON | HAS_DRY_RUN},
     {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
@@ -94,8 +94,7 @@ static int take_common_flags(struct verb *v, const struct verb_row *row)
         return CLI_USAGE;
     }
     if (verb_has(v, CLI_DRY_RUN) && (row->traits & HAS_DRY_RUN) == 0) {
-        cli_error(s,
-                  "muster %s has no --dry-run, so nothing was done. Only 'up' has one.",
+        cli_error(s, "muster %s has no --dry-run, so nothing was done.",
                   s->command->name);
         return CLI_USAGE;
     }

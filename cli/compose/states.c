@@ -169,11 +169,8 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     if (status == CLI_DONE && stopped.count > 0) {
         s->wants_json = false;
         s->out = s->err;
-        status = cli_project_act(s, v->group, "start", &stopped);
         s->has_more_steps = false;
-        if (status == CLI_DONE) {
-            cli_say_done(s, true);
-        }
+        status = cli_project_act(s, v->group, "start", &stopped);
     }
     mu_strings_release(&stopped);
     return status;
@@ -198,6 +195,10 @@ static int run_exited_job(struct verb *v, const json_t *before, const char *path
     }
     v->s->wants_json = false;
     v->s->out = v->s->err;
+    if (verb_has(v, CLI_DRY_RUN)) {
+        cli_say(v->s, "%s: run", verb_service_name(v, path));
+        return CLI_DONE;
+    }
     return cli_run_and_follow(v->s, cli_text(job, "id"), NULL, NULL);
 }
 

@@ -266,6 +266,12 @@ static int follow_project_order(struct project_order *o)
                  (int)cli_integer(plan, "restores"));
     }
     print_project_plan(s, plan);
+    if (cli_has(&s->args, CLI_DRY_RUN)) {
+        if (!s->has_more_steps) {
+            cli_say(s, "This was a dry run, so nothing has changed.");
+        }
+        return CLI_DONE;
+    }
     if (deploys) {
         struct cli_reply copy = {.status = 200, .json = json_incref(plan)};
         bool had_more_steps = s->has_more_steps;
@@ -313,10 +319,12 @@ static int report_project_order(struct project_order *o)
     s->out = out;
     s->wants_json = true;
     bool is_done = status == CLI_DONE && !cli_has(&s->args, CLI_DETACH);
-    (void)json_object_set_new(o->reply.json, "result",
-                              json_string(is_done                ? "done"
-                                          : status == CLI_FAILED ? "failed"
-                                                                 : "running"));
+    if (!cli_has(&s->args, CLI_DRY_RUN)) {
+        (void)json_object_set_new(o->reply.json, "result",
+                                  json_string(is_done                ? "done"
+                                              : status == CLI_FAILED ? "failed"
+                                                                     : "running"));
+    }
     cli_print_json(s, json_incref(o->reply.json));
     return status;
 }
@@ -327,6 +335,9 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     struct project_order o = {.id = id, .path = path, .body = order};
     json_auto_t *allowed = cli_guards_encode(&s->args);
     (void)json_object_set(order, "allow", allowed); /* NULL adds nothing */
+    if (cli_has(&s->args, CLI_DRY_RUN)) {
+        (void)json_object_set_new(order, "dryRun", json_true());
+    }
     cli_status_line_begin(&o.line, s, NULL);
     int status = cli_wait(&o.line, send_project_order, &o);
     cli_status_line_clear(&o.line);

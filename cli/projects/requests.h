@@ -25,8 +25,8 @@ int cli_project_await_release(struct cli_session *s, const char *id);
 int cli_project_refuse_off(struct cli_session *s);
 
 /* Do "stop", "start", "restart", "down" or "delete", and wait for the end. app_ids may be
- * NULL or empty for the whole project. It obeys --detach, --force, --timeout and --json.
- */
+ * NULL or empty for the whole project. It obeys --detach, --dry-run, --force, --timeout
+ * and --json. */
 int cli_project_act(struct cli_session *s,
                     const char *id,
                     const char *action,

@@ -5,7 +5,8 @@
 #define VERB .leading = before_verb, .fails_with_one = true, .run = verb_dispatch
 #define BUILDS CLI_BUILD, CLI_NO_BUILD, VERB_PULL, VERB_NO_DEPS, VERB_BUILD_ARG
 #define QUIET_STEPS VERB_QUIET_PULL, VERB_QUIET_BUILD
-#define STATE_GUARDS CLI_CHANGE_GUARDS, GUARD_SUBPROJECTS, GUARD_PROJECT_NAME
+#define STATE_OPTIONS                                                                    \
+    CLI_DRY_RUN, CLI_CHANGE_GUARDS, GUARD_SUBPROJECTS, GUARD_PROJECT_NAME
 #define LISTS VERB_ALL, VERB_NAMES, VERB_FORMAT, VERB_FILTER
 #define RUNS                                                                             \
     CLI_ENV, VERB_USER, VERB_WORKDIR, CLI_INTERACTIVE, CLI_TTY, CLI_NO_TTY, VERB_NO_TTY
@@ -75,7 +76,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_DOWN_ORPHANS,
                             VERB_GRACE,
                             VERB_FORCE,
-                            STATE_GUARDS,
+                            STATE_OPTIONS,
                             GUARD_VOLUME_NAMES,
                             VERB_VERBOSE),
      VERB},
@@ -171,7 +172,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_VERBOSE,
                             CLI_FEWER_PORTS,
                             VERB_FORCE,
-                            STATE_GUARDS),
+                            STATE_OPTIONS),
      VERB},
     {.name = "compose stop",
      .arguments = "[SERVICE...]",
@@ -179,7 +180,7 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "stop the services",
-     .options = CLI_OPTIONS(VERB_GRACE, VERB_FORCE, STATE_GUARDS, VERB_VERBOSE),
+     .options = CLI_OPTIONS(VERB_GRACE, VERB_FORCE, STATE_OPTIONS, VERB_VERBOSE),
      VERB},
     {.name = "compose start",
      .arguments = "[SERVICE...]",
@@ -188,7 +189,7 @@ const struct cli_command cli_area_compose[] = {
      .rest = CLI_TEXT,
      .summary = "start the services that are stopped or have exited",
      .options = CLI_OPTIONS(
-         VERB_WAIT, VERB_WAIT_TIMEOUT, VERB_FORCE, STATE_GUARDS, VERB_VERBOSE),
+         VERB_WAIT, VERB_WAIT_TIMEOUT, VERB_FORCE, STATE_OPTIONS, VERB_VERBOSE),
      VERB},
     {.name = "compose wait",
      .arguments = "SERVICE...",

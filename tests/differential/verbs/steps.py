@@ -93,6 +93,19 @@ def timeouts(p):
         check(p.compose("up", "-d", "-t", "2") == 1 and "'stubborn'" in p.said, "-t promises no time that a service would not get", p.said)
 
 
+def dry_runs(p):
+    p.compose("stop", "import")
+    p.compose("ps", "-aq")
+    before = p.said
+    for line in "stop --dry-run", "restart --dry-run", "--dry-run down -v":
+        see(p, f"dry {line}", line)
+    if p.c:  # this dry run fails under Docker Compose
+        check(p.compose("start", "--dry-run") == 0 and "import: start" in p.said, "the plan is shown", p.said)
+    p.compose("ps", "-aq")
+    p.say("dry.same", p.said == before)
+    see(p, "dry.running", "ps --services", r"\w+")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
@@ -101,3 +114,4 @@ def run(p):
     waits(p)
     aborts(p)
     timeouts(p)
+    dry_runs(p)
