@@ -42,7 +42,6 @@ static const struct {
     {"stats", "Use 'muster app list', which shows the use of CPU and memory."},
     {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
-    {"volumes", "Use 'muster volume list'."},
     {"watch", redeploy},
 };
 

@@ -52,6 +52,7 @@ static const struct verb_row {
     {"ls", verb_ls, HAS_JSON | HAS_DRY_RUN},
     {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"port", verb_port, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
+    {"volumes", verb_volumes, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM},
     {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS},

@@ -10,6 +10,7 @@
 #include "cli/compose/job_status.h"
 #include "cli/compose/maintenance.h"
 #include "cli/compose/port.h"
+#include "cli/compose/removal.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -442,4 +443,64 @@ int verb_ps(struct verb *v)
         }
     }
     return CLI_DONE;
+}
+
+/* ---- volumes ---- */
+
+static bool is_volume_wanted(const struct verb *v, const json_t *volume)
+{
+    size_t i;
+    const char *name;
+    const json_t *service, *entry;
+    /* Bind mounts and anonymous volumes are known by a path. */
+    if (strchr("./", cli_text(volume, "name")[0]) != NULL) {
+        return false;
+    }
+    bool is_wanted = v->wishes.service_count == 0;
+    json_auto_t *services = verb_chosen_services(v, false);
+    json_object_foreach (services, name, service) {
+        json_array_foreach (json_object_get(service, "volumes"), i, entry) {
+            is_wanted |= cli_is(entry, "source", cli_text(volume, "name"));
+        }
+    }
+    return is_wanted;
+}
+
+int verb_volumes(struct verb *v)
+{
+    static const struct cli_column columns[] = {
+        {.title = "DRIVER"}, {.title = "VOLUME NAME"}, {.title = "HOST"}};
+    static const char *const members[] = {"Driver", "Name", "Host"};
+    static const struct list_form form = {columns, members, MU_COUNT_OF(members),
+                                          "{{.Name}}", true};
+    json_auto_t *project = NULL, *group = NULL, *rows = json_array();
+    /* The file says which service mounts which volume. */
+    int status = v->outline == NULL && v->wishes.service_count > 0
+                     ? verb_find_project(v, true, false)
+                     : CLI_DONE;
+    status =
+        status != CLI_DONE ? status : cli_project_get(v->s, v->group, false, &project);
+    if (status == CLI_DONE && json_array_size(json_object_get(project, "volumes")) > 0) {
+        status = verb_read_definitions(v, &group);
+    }
+    size_t i;
+    const json_t *volume;
+    json_array_foreach (json_object_get(project, "volumes"), i, volume) {
+        const char *name = verb_volume_name(v, group, volume);
+        /* Replicas with a volume each share its name. */
+        bool is_repeated =
+            verb_has(v, VERB_NAMES) && cli_find(rows, "Name", name) != NULL;
+        if (is_volume_wanted(v, volume) && !is_repeated) {
+            (void)json_array_append_new(rows, json_pack("{ssssss}", "Driver", "local",
+                                                        "Name", name, "Host",
+                                                        cli_text(volume, "host")));
+        }
+    }
+    /* A backup script would archive the empty volume that Docker creates for an unknown
+     * name. */
+    if (status == CLI_DONE && json_array_size(rows) > 0) {
+        cli_hint(v->s, "Note: 'docker run -v' cannot mount these volumes. Use 'muster "
+                       "compose cp' or 'backup'.");
+    }
+    return status != CLI_DONE ? status : print_rows(v, rows, &form);
 }

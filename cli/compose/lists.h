@@ -6,5 +6,6 @@
 
 int verb_ls(struct verb *v);
 int verb_ps(struct verb *v);
+int verb_volumes(struct verb *v);
 
 #endif

@@ -31,12 +31,19 @@ static const char *recorded_name_of(const json_t *group, const json_t *volume)
 static const char *default_name_of(struct verb *v, const char *key)
 {
     const char *project = cli_text(json_object_get(v->outline, "config"), "name");
+    project = v->outline != NULL ? project : v->group;
     char *name =
         mu_arena_printf(&v->texts.arena, "%s_%s", project + (project[0] == '/'), key);
     for (char *slash = name; (slash = strchr(slash, '/')) != NULL;) {
         *slash = '_';
     }
     return name;
+}
+
+const char *verb_volume_name(struct verb *v, const json_t *group, const json_t *volume)
+{
+    const char *recorded = recorded_name_of(group, volume);
+    return recorded != NULL ? recorded : default_name_of(v, cli_text(volume, "path"));
 }
 
 /* Compose deletes a volume by its `name`. An override for tests may give the same key
@@ -70,8 +77,7 @@ static int add_named_volume(struct verb *v,
                       key, name);
             return CLI_CONFLICT;
         }
-        if (has_key ||
-            strcmp(name, recorded != NULL ? recorded : default_name_of(v, path)) == 0) {
+        if (has_key || strcmp(name, verb_volume_name(v, group, row)) == 0) {
             mu_strings_add(out, path);
         }
     }

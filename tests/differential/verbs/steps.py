@@ -106,6 +106,11 @@ def dry_runs(p):
     see(p, "dry.running", "ps --services", r"\w+")
 
 
+def volumes(p):
+    for line in "volumes", "volumes -q web", "volumes worker", "-p verbs volumes --format {{.Name}}":
+        see(p, line, line, r"(?m)(?:^|local +)(verbs[-_][\w-]+)")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
@@ -115,3 +120,4 @@ def run(p):
     aborts(p)
     timeouts(p)
     dry_runs(p)
+    volumes(p)
