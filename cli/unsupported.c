@@ -37,8 +37,6 @@ static const struct {
               "visitors out."},
     {"publish", "Use 'docker compose publish', which needs no cluster."},
     {"push", no_push},
-    {"rm",
-     "Use 'muster compose down SERVICE', because a stopped service has no container."},
     {"stats", "Use 'muster app list', which shows the use of CPU and memory."},
     {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
@@ -86,6 +84,9 @@ static const struct {
      "Use '--user root', or 'muster compose run --cap-add NAME'."},
     {"compose ps", "orphans", 0,
      "Leave it out, because the list always includes orphans."},
+    {"compose rm", "volumes", 'v',
+     "Leave it out, and get new anonymous volumes with 'muster compose up -d -V "
+     "SERVICE'."},
     {"compose run", "env-from-file", 0,
      "Name the file in the service's 'env_file', or pass each variable with -e."},
     {"compose run", "publish", 'p', no_ports},

@@ -60,6 +60,7 @@ static const struct verb_row {
     {"stop", verb_stop, CHANGES},
     {"start", verb_start, CHANGES},
     {"wait", verb_wait, NEEDS_PROJECT | TAKES_SERVICES | REPORTS},
+    {"rm", verb_rm, CHANGES},
     {"diff", verb_diff, NEEDS_FILE | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"releases", verb_releases, NEEDS_PROJECT | HAS_JSON | HAS_DRY_RUN},
     {"rollback", verb_rollback, NEEDS_PROJECT | REPORTS | HAS_JSON},

@@ -137,6 +137,10 @@ VERB_FLAG(VERB_ABORT_ON_FAILURE, "abort-on-container-failure", 0, NULL, CLI_NOTH
           "The same, but only for an exit code other than 0.")
 VERB_FLAG(VERB_EXIT_CODE_FROM, "exit-code-from", 0, "SERVICE", CLI_TEXT,
           "Return the exit code of this service. Implies --abort-on-container-exit.")
+VERB_FLAG(VERB_STOP_FIRST, "stop", 's', NULL, CLI_NOTHING,
+          "Stop the services first.")
+VERB_FLAG(VERB_NO_QUESTION, "force", 'f', NULL, CLI_NOTHING,
+          "Accepted for compatibility. The command never asks.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,

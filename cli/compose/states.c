@@ -315,6 +315,18 @@ int verb_stop(struct verb *v)
     return change_state(v, "stop");
 }
 
+int verb_rm(struct verb *v)
+{
+    if (verb_has(v, VERB_STOP_FIRST)) {
+        return verb_stop(v);
+    }
+    cli_hint(v->s, "Nothing to remove, because a stopped service has no container.");
+    if (v->s->wants_json) {
+        cli_print_json(v->s, json_pack("{sb}", "changed", false));
+    }
+    return CLI_DONE;
+}
+
 int verb_start(struct verb *v)
 {
     return change_state(v, "start");

@@ -1,4 +1,5 @@
-/* `muster compose down`, `stop`, `start` and `restart`. The leader does the work. */
+/* `muster compose down`, `stop`, `rm`, `start` and `restart`. The leader does the work.
+ */
 #ifndef MU_CLI_COMPOSE_STATES_H
 #define MU_CLI_COMPOSE_STATES_H
 
@@ -8,6 +9,7 @@
 int verb_act(struct verb *v, const char *action, const struct mu_strings *apps);
 int verb_down(struct verb *v);
 int verb_stop(struct verb *v);
+int verb_rm(struct verb *v);
 int verb_start(struct verb *v);
 int verb_restart(struct verb *v);
 

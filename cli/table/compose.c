@@ -209,6 +209,17 @@ const struct cli_command cli_area_compose[] = {
      .text = "The exit status is the code of the container that exits last.",
      .options = CLI_OPTIONS(VERB_DOWN_PROJECT),
      VERB},
+    {.name = "compose rm",
+     .arguments = "[SERVICE...]",
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .summary = "leave the stopped services without containers",
+     .text = "Muster removes each container when it exits, so only --stop changes "
+             "something. Volumes and logs stay.",
+     .options =
+         CLI_OPTIONS(VERB_STOP_FIRST, VERB_NO_QUESTION, STATE_OPTIONS, VERB_VERBOSE),
+     VERB},
     {.name = "compose diff",
      .arguments = "[SERVICE...]",
      .most = CLI_ANY_NUMBER,

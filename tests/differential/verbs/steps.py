@@ -111,6 +111,12 @@ def volumes(p):
         see(p, line, line, r"(?m)(?:^|local +)(verbs[-_][\w-]+)")
 
 
+def removals(p):
+    for line in "rm -f", "rm -sf worker":
+        see(p, line, line)
+        see(p, line, "ps --services", r"\w+")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
@@ -121,3 +127,4 @@ def run(p):
     timeouts(p)
     dry_runs(p)
     volumes(p)
+    removals(p)
