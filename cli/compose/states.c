@@ -176,16 +176,19 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     return status;
 }
 
-/* The leader runs a job only for a service that starts and waits for it. `before` has the
- * project's jobs from before the start. */
-static int run_exited_job(struct verb *v, const json_t *before, const char *path)
+/* `job` may be NULL. */
+static bool has_job_exited(const json_t *job)
 {
-    const json_t *job = cli_job_of_service(before, path);
-    if (!json_is_object(json_object_get(job, "lastRun")) ||
-        json_object_get(job, "schedule") != NULL ||
-        json_is_object(json_object_get(job, "activeRun"))) {
-        return CLI_DONE;
-    }
+    return json_is_object(json_object_get(job, "lastRun")) &&
+           json_object_get(job, "schedule") == NULL &&
+           !json_is_object(json_object_get(job, "activeRun"));
+}
+
+/* The leader runs a job only for a service that starts and waits for it. `job` is its row
+ * from before the start. */
+static int run_exited_job(struct verb *v, const json_t *job)
+{
+    const char *path = cli_text(job, "path");
     json_auto_t *after = cli_jobs_below(v->s, path);
     const json_t *now = cli_job_of_service(after, path);
     if (json_is_object(json_object_get(now, "activeRun")) ||
@@ -195,8 +198,8 @@ static int run_exited_job(struct verb *v, const json_t *before, const char *path
     }
     v->s->wants_json = false;
     v->s->out = v->s->err;
+    cli_say(v->s, "%s: run", verb_service_name(v, path));
     if (verb_has(v, CLI_DRY_RUN)) {
-        cli_say(v->s, "%s: run", verb_service_name(v, path));
         return CLI_DONE;
     }
     return cli_run_and_follow(v->s, cli_text(job, "id"), NULL, NULL);
@@ -206,11 +209,22 @@ static int start_selection(struct verb *v, const struct mu_strings *apps)
 {
     json_auto_t *jobs =
         v->wishes.service_count > 0 ? cli_jobs_below(v->s, v->group) : NULL;
-    int status = cli_project_act(v->s, v->group, "start", apps);
-    for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
+    json_auto_t *exited = json_array();
+    size_t i;
+    const json_t *job;
+    int status = CLI_DONE;
+    for (i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
         const char *path = "";
         status = verb_service_id(v, v->wishes.services[i], &path);
-        status = status != CLI_DONE ? status : run_exited_job(v, jobs, path);
+        job = cli_job_of_service(jobs, path);
+        if (has_job_exited(job)) {
+            (void)json_array_append_new(exited, json_deep_copy(job));
+        }
+    }
+    v->s->has_more_steps = json_array_size(exited) > 0;
+    status = status != CLI_DONE ? status : cli_project_act(v->s, v->group, "start", apps);
+    json_array_foreach (exited, i, job) {
+        status = status != CLI_DONE ? status : run_exited_job(v, job);
     }
     return status;
 }

@@ -117,6 +117,19 @@ def removals(p):
         see(p, line, "ps --services", r"\w+")
 
 
+def jobs(p):
+    project = "-p verbs-jobs -f jobs.yaml"
+    p.started.add("verbs-jobs")
+    see(p, "jobs.up", f"{project} up -d")
+    see(p, "jobs.start", f"{project} start migrate")
+    check("Nothing to change" not in p.said, "start does not deny the run", p.said)
+    p.wait("_migrate", 2)
+    if p.c:
+        check(p.compose(*project.split(), "wait", "migrate", "seed") == 0, "a job has an exit code too", p.said)
+        check(p.compose(*project.split(), "start") == 0 and "'rerun' is off" in p.said, "start names the service that it leaves alone", p.said)
+        check([len(p.lines(key)) for key in ("_migrate", "_seed")] == [2, 1], "nothing has run without need")
+
+
 def run(p):
     p.started.add(p.name)
     see(p, "up", "up --wait")
@@ -128,3 +141,4 @@ def run(p):
     dry_runs(p)
     volumes(p)
     removals(p)
+    jobs(p)
