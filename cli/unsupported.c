@@ -132,9 +132,9 @@ const char *cli_advice_for_option(const char *command, const char *name, size_t 
                "change.";
     }
     for (size_t i = 0; i < MU_COUNT_OF(options); i++) {
-        if (strcmp(options[i].command, command) == 0 &&
-            (len == 1 ? options[i].letter == name[0]
-                      : is_spelled(name, len, options[i].name))) {
+        const char letter[] = {options[i].letter, '\0'};
+        const char *spelling = len == 1 ? letter : options[i].name;
+        if (strcmp(options[i].command, command) == 0 && is_spelled(name, len, spelling)) {
             return options[i].advice;
         }
     }
