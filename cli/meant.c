@@ -79,15 +79,7 @@ static char *find_elsewhere(const char *group, const char *verb)
         {" app ", " restore ", "volume restore APP --backup=latest"},
         {" app ", " env ", "app set APP --env KEY=VALUE"},
         {" app ", " tasks ", "task list APP"},
-        /* Docker Compose has these too. By its spelling, `top` would lead to `stop`. */
-        {" compose ", " top ", "compose exec SERVICE ps"},
-        {" compose ", " stats ", "app stats PROJECT"},
-        {" compose ", " events ", "history"},
-        {" compose ", " port images ", "compose ps"},
         {" compose ", " versions history ", "compose releases"},
-        {" compose ", " kill pause ", "compose stop"},
-        {" compose ", " push ", "image push"},
-        {" compose ", " volumes ", "volume list"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
         if (is_listed(group, rows[i].groups) && is_listed(verb, rows[i].verbs)) {

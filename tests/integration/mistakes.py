@@ -68,8 +68,8 @@ def other_words_work_or_get_a_hint():
                          "service logs": "app logs", "token delete": "token revoke", "secret create": "secret set", "backup list": "volume backups",
                          "port-forward": "forward", "help logs": "app logs"}.items():
         says(typed, 2, f"{meant}'?")
-    for typed, meant in {"top": "compose exec SERVICE ps", "stats": "app stats PROJECT", "port": "compose ps"}.items():
-        says(f"compose {typed}", 1, f"{meant}'?")
+    for typed, meant in {"top": "compose exec SERVICE ps", "stats": "app stats PROJECT", "versions": "compose releases"}.items():
+        says(f"compose {typed}", 1, f"'muster {meant}'")
     says("local start", 2, "only flags")
     for line, word in {"2 muster host dr": "drain", "3 muster app remove --y": "--yes", "3 muster help app ro": "rollback", "1 muster forw": "forward",
                        "4 muster compose -p shop do": "down", "3 muster compose -f": ":files", "5 muster compose -f a logs --fo": "--follow"}.items():
