@@ -225,7 +225,8 @@ report_error(const struct oci_reader *r, const char *what, struct mu_error *err)
     return mu_fail(err, r->error.code, "the image's %s %s", what, r->error.text);
 }
 
-static json_t *load_document(struct oci_reader *r, const char *text, size_t len)
+static json_t *
+load_document(struct oci_reader *r, const char *text, size_t len, size_t flags)
 {
     /* Go replaces each byte that is not UTF-8, where jansson would refuse the text. */
     static const char replacement[] = "\xef\xbf\xbd";
@@ -242,8 +243,8 @@ static json_t *load_document(struct oci_reader *r, const char *text, size_t len)
         }
     }
     json_error_t where;
-    json_t *root = json_loadb(mu_buf_str(&valid), valid.len,
-                              JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &where);
+    json_t *root =
+        json_loadb(mu_buf_str(&valid), valid.len, flags | JSON_ALLOW_NUL, &where);
     mu_buf_release(&valid);
     if (root == NULL) {
         bool is_repeated = json_error_code(&where) == json_error_duplicate_key;
@@ -416,7 +417,8 @@ read_descriptor(struct oci_reader *r, json_t *value, const char *name)
         (void)mu_fail(first_error(r), MU_E_INVALID, "has a negative size in '%s'", name);
     }
     /* An engine would download the blob from any address that the image names. */
-    if (find_member(r, object, "urls") != NULL) {
+    const json_t *urls = find_member(r, object, "urls");
+    if (urls != NULL && !(json_is_array(urls) && json_array_size(urls) == 0)) {
         (void)mu_fail(first_error(r), MU_E_IMAGE,
                       "has 'urls' in '%s', but blobs must come from the registry", name);
     }
@@ -497,7 +499,7 @@ int plug_oci_decode_manifest(const char *text,
                              struct mu_error *err)
 {
     struct oci_reader r = {.hash = hash};
-    json_auto_t *root = load_document(&r, text, len);
+    json_auto_t *root = load_document(&r, text, len, JSON_REJECT_DUPLICATES);
     json_int_t schema =
         json_integer_value(read_member(&r, root, "schemaVersion", JSON_INTEGER));
     const char *type = read_text(&r, root, "mediaType");
@@ -526,6 +528,11 @@ int plug_oci_decode_manifest(const char *text,
                                                                : PLUG_OCI_MANIFEST;
         m.config = read_descriptor(&r, config, "config");
         read_layers(&r, layers, &m);
+        /* containerd goes by the type, and would follow the "urls" in such a document. */
+        if (names_index(m.config.media_type) || names_manifest(m.config.media_type)) {
+            (void)mu_fail(first_error(&r), MU_E_INVALID,
+                          "has a manifest as its 'config'");
+        }
     }
     if (r.error.code < 0) {
         plug_oci_manifest_release(&m);
@@ -623,13 +630,32 @@ static char *copy_healthcheck(struct oci_reader *r, json_t *settings)
     return json_dumps(canonical, JSON_COMPACT);
 }
 
+/* Of repeated keys the last one wins, also in Go. But Go merges repeated objects and
+ * skips a null, so a repetition of these keys could hide the user. */
+static bool may_repeat_user(const char *text, size_t len)
+{
+    static const char *const keys[] = {"\"config\"", "\"user\""};
+    for (size_t k = 0; k < PLUG_COUNT_OF(keys); k++) {
+        size_t size = strlen(keys[k]), count = 0;
+        for (size_t at = 0; at + size <= len; at++) {
+            count += text[at] == '"' && strncasecmp(text + at, keys[k], size) == 0;
+        }
+        if (count > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int plug_oci_decode_config(const char *text,
                            size_t len,
                            struct plug_oci_config *out,
                            struct mu_error *err)
 {
     struct oci_reader r = {0};
-    json_auto_t *root = load_document(&r, text, len);
+    bool is_strict = may_repeat_user(text, len);
+    json_auto_t *root =
+        load_document(&r, text, len, is_strict ? JSON_REJECT_DUPLICATES : 0);
     json_t *settings = read_member(&r, root, "config", JSON_OBJECT);
     struct plug_oci_config c = {.platform = read_platform(&r, root)};
     read_diff_ids(&r, read_member(&r, root, "rootfs", JSON_OBJECT), &c.diff_ids);

@@ -114,7 +114,9 @@ static void each_refusal_of_a_manifest_has_its_code(void **state)
         {EMBEDDED("'size':2,'data':'{}'"), MU_E_INVALID},
         {"{'schemaVersion':1,'fsLayers':[]}", MU_E_UNSUPPORTED},
         {"{'schemaVersion':3," CONFIG "}", MU_E_INVALID},
+        {WITH_LAYER("'urls':[]"), 0},
         {WITH_LAYER("'urls':['x']"), MU_E_IMAGE},
+        {"{'config':{" DIGEST("a") ",'mediaType':'" PLUG_OCI_INDEX "'}}", MU_E_INVALID},
         {WITH_LAYER("'URL" LONG_S "':['x']"), MU_E_IMAGE},
         {WITH_LAYER("'URLS':['x'],'urls':null"), MU_E_INVALID},
         {"{'manifests':[{" DIGEST("a") ",'Urls':['x']}]}", MU_E_IMAGE},
@@ -225,6 +227,10 @@ static void a_configuration_is_read_in_any_case(void **state)
     assert_int_equal(decode_config("{'config':{'User':null,'Cmd':null}}", &c), 0);
     assert_null(c.user);
     assert_null(c.healthcheck);
+    assert_int_equal(
+        decode_config("{'config':{'User':'app','Labels':{'a':'1','a':'2'}}}", &c), 0);
+    assert_string_equal(c.user, "app");
+    plug_oci_config_release(&c);
 }
 
 static void a_user_that_cannot_be_read_is_an_error(void **state)
