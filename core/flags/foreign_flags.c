@@ -81,9 +81,9 @@ static const char no_confinement[] = "Muster cannot confine tasks in this way; l
                                      "flag out to run them without this protection";
 static const char no_modules[] =
     "Muster does not load Mesos' modules; it has plugins of its own";
-static const char no_native[] = "--containerizers does not name mesos";
+static const char no_native[] = "--containerizers does not name native";
 static const char no_docker[] = "--containerizers does not name docker";
-static const char no_images[] = "--containerizers names neither docker nor mesos";
+static const char no_images[] = "--containerizers names neither docker nor native";
 static const char one_election[] =
     "Muster always elects a leader, and a single candidate is elected at once";
 static const char in_master[] = "the app scheduler runs inside of the master";
