@@ -13,6 +13,7 @@ from both_kit import Both, output, owned
 from both_table import IMAGES, layers
 from cluster import Failed, check, main, wait
 from docker_and_native import prepare_host, run_beside, script
+from image_layers import changed
 from parity_table import ONLY_NATIVE, TASKS
 from registry import entry
 from seccomp_filters import AARCH64, X86_64, allowed_calls
@@ -144,6 +145,34 @@ def an_image_cannot_reach_the_host():
         check("'app' is not in" in refusal(c, "minus", "minus"), "the id -1 would leave the process root")
 
 
+def an_init_keeps_no_file_that_only_root_can_read():
+    with Both("native") as c:
+        c.add_image("link", [*layers(), [changed(entry("private", data=b"only for root\n"), mode=0o600), entry("etc/passwd", link="/private")]],
+                    Cmd=["sh", "-c", "echo ready; exec sleep 600"], User="4321:4321")
+        c.create("link", "DOCKER", "link", {"docker": {"image": "link", "parameters": [{"key": "init", "value": "true"}]}})
+        init = pathlib.Path(f"/proc/{first_process(c.started('link-docker', 'ready'))}")
+        check((init / "comm").read_text() == "docker-init\n", "the container has an init")
+        with open(init / "mem", "rb", 0) as memory:
+            for begin, end in re.findall(r"^(\w+)-(\w+) rw", (init / "maps").read_text(), re.M):
+                if int(end, 16) - int(begin, 16) < 1 << 24:  # a sanitizer reserves terabytes
+                    memory.seek(int(begin, 16))
+                    check(b"only for root" not in memory.read(int(end, 16) - int(begin, 16)), "the init's memory does not have the file")
+
+
+def a_container_with_frozen_groups_is_removed():
+    """`docker pause` in Docker in Docker does this. With cgroup v2, SIGKILL ends a frozen process anyway."""
+    freeze = "cd /sys/fs/cgroup/freezer && mkdir .inner && { sleep 600 & echo $! >.inner/cgroup.procs; echo FROZEN >.inner/freezer.state; }"
+    with Both("native") as c:
+        c.add_image("frozen", layers(), Cmd=["sh", "-c", f"{freeze}; echo ready; exec sleep 600"])
+        c.create("frozen", "DOCKER", "frozen", {"docker": {"image": "frozen", "parameters": [{"key": "privileged", "value": "true"}]}}, taskKillGracePeriodSeconds=0)
+        c.started("frozen-docker", "ready")
+        inner = list(pathlib.Path("/sys/fs/cgroup/freezer").glob(f"{c.dir.name}/*/.inner"))
+        check(inner or not os.path.exists("/sys/fs/cgroup/freezer/tasks"), "the container has made a group")
+        c.accepted("DELETE", "/v2/apps/frozen-docker")
+        c.wait_gone("frozen-docker")
+        wait(lambda: not any(group.parent.exists() for group in inner), "the groups are gone")
+
+
 def no_mount_hides_the_data_of_another():
     with Both("native") as c:
         data = c.dir / "data"
@@ -211,4 +240,5 @@ def a_required_source_is_not_created():
 
 if __name__ == "__main__":
     main(a_program_sees_the_same, the_system_calls_of_a_current_docker_are_allowed, an_image_cannot_reach_the_host, no_mount_hides_the_data_of_another,
+         an_init_keeps_no_file_that_only_root_can_read, a_container_with_frozen_groups_is_removed,
          a_volume_of_the_image_is_part_of_the_persistent_one, a_required_source_is_not_created)

@@ -121,6 +121,14 @@ static void own_group(const char *tag, char out[static NAT_CGROUP_PATH_MAX])
     snprintf(out, NAT_CGROUP_PATH_MAX, "%.*s", (int)strcspn(path, "\n"), path);
 }
 
+/* One hierarchy can have several controllers, and several names. */
+static bool is_same_hierarchy(const char *top, const char *name, const char *other)
+{
+    char a[NAT_CGROUP_PATH_MAX], b[NAT_CGROUP_PATH_MAX];
+    return nat_join(a, sizeof(a), top, name) == 0 &&
+           nat_join(b, sizeof(b), top, other) == 0 && is_same_file(a, b);
+}
+
 /* A JVM ignores all limits unless it finds the hierarchy cpuset, too. */
 static void find_cpuset(const struct nat_cgroups_config *config, struct nat_layout *out)
 {
@@ -128,7 +136,9 @@ static void find_cpuset(const struct nat_cgroups_config *config, struct nat_layo
     char top[sizeof(out->cpuset)];
     own_group("cpuset", own);
     if (nat_join(top, sizeof(top), config->hierarchy, "cpuset") < 0 ||
-        !exists(top, "cgroup.procs") || access(top, W_OK) < 0) {
+        !exists(top, "cgroup.procs") || access(top, W_OK) < 0 ||
+        is_same_hierarchy(config->hierarchy, "cpuset", "cpu") ||
+        is_same_hierarchy(config->hierarchy, "cpuset", "memory")) {
         return;
     }
     /* An agent in a container may see its own group at the top. */
@@ -154,11 +164,13 @@ name_v1(const struct nat_cgroups_config *config, const char *controller, char *o
     }
 }
 
-static bool is_other_hierarchy(const char *top, const struct dirent *e)
+static bool is_other_hierarchy(const char *top,
+                               const struct dirent *e,
+                               const struct nat_layout *found)
 {
     static const char *const known[] = {"cpu",    "cpuacct", "memory",
                                         "cpuset", "devices", "pids"};
-    char dir[NAT_CGROUP_PATH_MAX], other[NAT_CGROUP_PATH_MAX];
+    char dir[NAT_CGROUP_PATH_MAX];
     /* Only v1 has the file "tasks". */
     if (e->d_type != DT_DIR || e->d_name[0] == '.' ||
         nat_join(dir, sizeof(dir), top, e->d_name) < 0 || !exists(dir, "tasks") ||
@@ -166,8 +178,12 @@ static bool is_other_hierarchy(const char *top, const struct dirent *e)
         return false;
     }
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        if (nat_join(other, sizeof(other), top, known[i]) == 0 &&
-            is_same_file(dir, other)) {
+        if (is_same_hierarchy(top, e->d_name, known[i])) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < found->other_count; i++) {
+        if (is_same_hierarchy(top, e->d_name, found->others[i])) {
             return false;
         }
     }
@@ -190,7 +206,8 @@ static void find_others(const struct nat_cgroups_config *config, struct nat_layo
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
     while (out->other_count < NAT_OTHER_HIERARCHIES_MAX && (e = readdir(dir)) != NULL) {
         size_t size = strlen(e->d_name) + 1;
-        if (size <= sizeof(out->others[0]) && is_other_hierarchy(config->hierarchy, e)) {
+        if (size <= sizeof(out->others[0]) &&
+            is_other_hierarchy(config->hierarchy, e, out)) {
             memcpy(out->others[out->other_count++], e->d_name, size);
         }
     }

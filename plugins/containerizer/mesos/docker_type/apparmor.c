@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -90,7 +91,10 @@ static int run_parser(const char *parser, int input, int output)
 
 int nat_apparmor_load(struct mu_error *err)
 {
-    if (is_profile_loaded()) {
+    /* An earlier version may have loaded other rules, so each agent replaces them once.
+     */
+    static atomic_bool is_current;
+    if (is_current && is_profile_loaded()) {
         return 0;
     }
     const char *parser = nat_apparmor_parser();
@@ -106,8 +110,10 @@ int nat_apparmor_load(struct mu_error *err)
     }
     plug_close(input);
     plug_close(output);
-    return rc == 0 ? 0
-                   : mu_fail(err, rc < 0 ? rc : MU_E_UNAVAILABLE,
-                             "load the AppArmor profile " NAT_APPARMOR_PROFILE ": %s",
-                             rc < 0 ? mu_strerror(rc) : said);
+    is_current = true;
+    return rc == 0 || is_profile_loaded()
+               ? 0
+               : mu_fail(err, rc < 0 ? rc : MU_E_UNAVAILABLE,
+                         "load the AppArmor profile " NAT_APPARMOR_PROFILE ": %s",
+                         rc < 0 ? mu_strerror(rc) : said);
 }

@@ -7,7 +7,6 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <linux/securebits.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -377,23 +376,44 @@ static char **place_of_variable(const struct nat_spec *spec, const char *prefix)
 }
 
 /* The container chooses what /etc/passwd is. So open no device or FIFO, and read no more
- * than the file's size, which is 0 for the kernel's files. The memory is freed by the
- * exec. */
-static FILE *open_passwd(void)
+ * than the file's size, which is 0 for the kernel's files. Returns the text in a mapping
+ * of PASSWD_BYTES_MAX, or NULL. */
+enum { PASSWD_BYTES_MAX = 4 << 20 };
+static char *map_passwd(void)
 {
-    enum { SIZE_MAX_BYTES = 4 << 20 };
     struct stat st;
-    if (stat("/etc/passwd", &st) < 0 || !S_ISREG(st.st_mode) || st.st_size == 0 ||
-        st.st_size > SIZE_MAX_BYTES) {
-        return NULL;
+    int fd = stat("/etc/passwd", &st) == 0 && S_ISREG(st.st_mode)
+                 ? open("/etc/passwd", O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+                 : -1;
+    char *text = MAP_FAILED;
+    /* A running container may have replaced the file meanwhile. */
+    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+        st.st_size < PASSWD_BYTES_MAX) {
+        text = mmap(NULL, PASSWD_BYTES_MAX, PROT_READ | PROT_WRITE,
+                    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     }
-    int fd = open("/etc/passwd", O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    char *text = mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE,
-                      MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    ssize_t len =
-        fd < 0 || text == MAP_FAILED ? -1 : plug_read_fd(fd, text, (size_t)st.st_size);
+    if (text != MAP_FAILED) {
+        (void)plug_read_fd(fd, text, (size_t)st.st_size); /* or no user is found */
+    }
     plug_close(fd);
-    return len > 0 ? fmemopen(text, (size_t)len, "r") : NULL;
+    return text != MAP_FAILED ? text : NULL;
+}
+
+/* passwd(5): name, password, uid, gid, comment, home and shell. */
+static const char *find_home(char *text, uid_t uid)
+{
+    char wanted[16];
+    (void)snprintf(wanted, sizeof(wanted), "%u", (unsigned)uid); /* fits */
+    for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+        const char *fields[6];
+        for (size_t i = 0; i < 6; i++) {
+            fields[i] = strsep(&line, ":");
+        }
+        if (fields[5] != NULL && fields[0][0] != '#' && strcmp(fields[2], wanted) == 0) {
+            return fields[5];
+        }
+    }
+    return NULL;
 }
 
 #define HOME_IS "HOME="
@@ -408,20 +428,18 @@ static void add_home(const struct nat_spec *spec)
         return;
     }
     *place = variable;
-    FILE *f = open_passwd();
-    if (f == NULL) {
+    /* The file may be a link to one that only root can read. An init never runs exec, and
+     * the container can read its memory. So the text is not copied, and is unmapped. */
+    char *text = map_passwd();
+    if (text == NULL) {
         return;
     }
-    static char line[4 * PATH_MAX];
-    struct passwd entry, *e = NULL;
-    while (fgetpwent_r(f, &entry, line, sizeof(line), &e) == 0) {
-        if (e->pw_uid == spec->uid && e->pw_dir != NULL) {
-            (void)snprintf(variable, sizeof(variable), HOME_IS "%s",
-                           e->pw_dir); /* no path is longer */
-            break;
-        }
+    const char *home = find_home(text, spec->uid);
+    if (home != NULL) {
+        (void)snprintf(variable, sizeof(variable), HOME_IS "%s",
+                       home); /* no path is longer */
     }
-    (void)fclose(f); /* it was only read */
+    (void)munmap(text, PASSWD_BYTES_MAX);
 }
 
 int nat_child_prepare_docker(const struct nat_spec *spec,

@@ -118,6 +118,7 @@ static bool clean_pass(struct clean *c)
     size_t seen = supervisor > 0;
     c->is_unsure = false;
     seen += nat_groups_signal(r->cgroups, r->cgroup_count, SIGKILL);
+    nat_groups_thaw(r->cgroups, r->cgroup_count);
     /* When the supervisor ends, the kernel kills all processes of its PID namespace. */
     bool has_namespace = (r->flags & NAT_NAMESPACES) != 0;
     if (!has_namespace) {

@@ -407,7 +407,8 @@ static size_t walk(const char *dir, int depth, visit_cb visit, int arg)
     const struct dirent *e;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
     while (d != NULL && (e = readdir(d)) != NULL) {
-        if (e->d_type != DT_DIR || e->d_name[0] == '.') {
+        if (e->d_type != DT_DIR || strcmp(e->d_name, ".") == 0 ||
+            strcmp(e->d_name, "..") == 0) {
             /* The directories are the groups below this one. All other entries are
              * control files. */
             continue;
@@ -422,6 +423,24 @@ static size_t walk(const char *dir, int depth, visit_cb visit, int arg)
         closedir(d);
     }
     return sum + visit(dir, arg);
+}
+
+/* Returns 1 if the group is one of the v1 hierarchy freezer. */
+static size_t thaw_one(const char *dir, int arg)
+{
+    char path[PATH_MAX];
+    (void)arg;
+    return nat_join(path, sizeof(path), dir, "freezer.state") == 0 &&
+           nat_write_file(path, "THAWED") == 0;
+}
+
+void nat_groups_thaw(const struct nat_cgroup *v, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (thaw_one(v[i].path, 0) > 0) {
+            (void)walk(v[i].path, DEPTH_MAX, thaw_one, 0);
+        }
+    }
 }
 
 size_t nat_groups_signal(const struct nat_cgroup *v, size_t count, int signal_number)

@@ -49,6 +49,9 @@ uint64_t nat_memory_limit_bytes(const struct nat_spec *spec);
 /* Send a signal to every process in the groups and in the groups below them. Returns the
  * number of processes found. */
 size_t nat_groups_signal(const struct nat_cgroup *v, size_t count, int signal_number);
+/* Call this after SIGKILL. With v1, a frozen process does not die, and a privileged
+ * container can freeze its own groups, as `docker pause` does. */
+void nat_groups_thaw(const struct nat_cgroup *v, size_t count);
 /* Remove the groups and all groups below them, without waiting. Returns true if none is
  * left. */
 bool nat_groups_remove(const struct nat_cgroup *v, size_t count);

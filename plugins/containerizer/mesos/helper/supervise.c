@@ -136,6 +136,9 @@ static void signal_all(struct supervisor *s, int signal_number)
                nat_groups_signal(s->spec.cgroups, 1, signal_number) == 0) {
         nat_procs_signal_below(getpid(), signal_number);
     }
+    if (signal_number == SIGKILL) {
+        nat_groups_thaw(s->spec.cgroups, s->spec.cgroup_count);
+    }
 }
 
 static void kill_all(struct supervisor *s)

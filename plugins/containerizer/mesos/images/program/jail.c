@@ -65,8 +65,6 @@ static int filter_calls(void)
                                           "exit_group",
                                           "fchmodat",
                                           "fchownat",
-                                          "fcntl",
-                                          "fcntl64",
                                           "fstat",
                                           "fstat64",
                                           "fstatat64",
@@ -118,15 +116,20 @@ static int filter_calls(void)
      * opened, and no memory becomes executable. */
     static const struct {
         const char *name;
-        scmp_datum_t mask, value; /* of the third argument */
-    } limited[] = {{"openat", O_CREAT | O_EXCL, O_CREAT | O_EXCL},
-                   {"openat", O_DIRECTORY, O_DIRECTORY},
-                   {"mmap", PROT_EXEC, 0},
-                   {"mmap2", PROT_EXEC, 0},
-                   {"mprotect", PROT_EXEC, 0}};
+        unsigned argument;
+        scmp_datum_t mask, value;
+    } limited[] = {
+        {"openat", 2, O_CREAT | O_EXCL, O_CREAT | O_EXCL},
+        {"openat", 2, O_DIRECTORY, O_DIRECTORY},
+        {"mmap", 2, PROT_EXEC, 0},
+        {"mmap2", 2, PROT_EXEC, 0},
+        {"mprotect", 2, PROT_EXEC, 0},
+        /* Commands up to 3 only concern the descriptor. Others can send signals. */
+        {"fcntl", 1, ~(scmp_datum_t)3, 0},
+        {"fcntl64", 1, ~(scmp_datum_t)3, 0}};
     for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(limited); i++) {
-        const struct scmp_arg_cmp test = {2, SCMP_CMP_MASKED_EQ, limited[i].mask,
-                                          limited[i].value};
+        const struct scmp_arg_cmp test = {limited[i].argument, SCMP_CMP_MASKED_EQ,
+                                          limited[i].mask, limited[i].value};
         int number = seccomp_syscall_resolve_name(limited[i].name);
         rc = number < 0
                  ? 0
