@@ -169,8 +169,12 @@ static void run_shell(const char *sandbox, char *command, char **env, int alive_
     char *const argv[] = {shell, option, command, NULL};
     const struct sigaction usual = {.sa_handler = SIG_DFL};
     const int mode = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC;
+    /* A signal that the agent ignores would stay ignored, and the shell could not trap
+     * it. */
+    for (int number = 1; number <= SIGSYS; number++) {
+        (void)sigaction(number, &usual, NULL); /* it fails for SIGKILL and SIGSTOP */
+    }
     if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-        sigaction(SIGPIPE, &usual, NULL) == 0 && sigaction(SIGTERM, &usual, NULL) == 0 &&
         chdir(sandbox) == 0 && fcntl(alive_fd, F_SETFD, 0) == 0 &&
         dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO) >= 0 &&
         dup2(open("stdout", mode, 0644), STDOUT_FILENO) >= 0 &&
