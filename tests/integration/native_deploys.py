@@ -52,6 +52,18 @@ def a_native_host_gets_built_and_local_images():
         says(s, "mine", "second")
 
 
+def a_read_only_volume_is_read_only_in_the_sandbox_too():
+    with Registry(has_password=False) as r, Cluster(["--containerizers=native", "--services"], docker="") as c:
+        s = Shop(c)
+        image = r.push(save_oci(r.dir / "a.tar", {"a:1": [("gzip", busybox())]}), "a:1", form="oci-archive")
+        modes = "awk '$$2 ~ /data$$/ {print substr($$4, 1, 2)}' /proc/mounts | xargs; exec sleep 1000"
+        services = {name: {"image": image, "command": ["sh", "-c", modes], "volumes": [f"data:/data:{name}"], "network_mode": "none", "stop_grace_period": "0s"} for name in ("rw", "ro")}
+        put(s.dir / "compose.yaml", {"services": services, "volumes": {"data": {}}})
+        s.run("compose up -d")
+        says(s, "rw", "rw rw\n")
+        says(s, "ro", "ro ro\n")
+
+
 def add_agent(c, name, runtime, *flags):
     agent = cluster.Process(["agent", f"--port={cluster.free_ports(1)[0]}", f"--master=127.0.0.1:{c.port}", f"--work_dir={c.dir}/{name}", "--ip=127.0.0.1", f"--hostname={name}",
                              f"--containerizers={runtime}", f"--cgroups_root={c.dir.name}", "--resources=cpus:2;mem:1024;disk:1000", *flags], c.dir / f"{name}.log")
@@ -147,4 +159,4 @@ if __name__ == "__main__":
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     os.environ.update(MUSTER_IMAGES_DISK_RESERVE="1MB", DOCKER_BUILDKIT="0")
     cluster.main(*cluster.if_docker(a_native_host_gets_built_and_local_images), *cluster.if_docker(a_running_release_depends_on_no_credentials),
-                 *cluster.if_docker(a_mixed_cluster_gets_the_image_of_a_shared_engine))
+                 *cluster.if_docker(a_mixed_cluster_gets_the_image_of_a_shared_engine), *cluster.if_docker(a_read_only_volume_is_read_only_in_the_sandbox_too))
