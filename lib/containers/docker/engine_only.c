@@ -59,6 +59,7 @@ static const char *find_compose_key(const char *parameter)
         {"share-ipc", "another service's ipc"},
         {"log-driver", "logging.driver"},
         {"log-opt", "logging.options"},
+        {"mount", "the volume's external, driver or driver_opts, or deploy.mode: global"},
         {"cpuset-cpus", "cpuset"},
         {"cgroupns", "cgroup"},
         {"blkio-weight", "blkio_config"},

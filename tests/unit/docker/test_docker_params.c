@@ -498,7 +498,8 @@ static void settings_that_need_an_engine_are_named_without_secrets(void **state)
         {"tmpfs", "/run:ro rw", "the parameter 'tmpfs=/run:ro'"},
         {"mount", "type=volume,target=/a", ""},
         {"mount", "target=/a,source=nas,\"volume-opt=o=password=secret\"",
-         "the parameter 'mount=target=/a,source=nas'"},
+         "the parameter 'mount=target=/a,source=nas' (in Compose: the volume's external, "
+         "driver or driver_opts, or deploy.mode: global)"},
         {"security-opt", "no-new-privileges:true", ""},
         {"security-opt", "apparmor=mine", "the parameter 'security-opt=apparmor'"},
         {"no-such", "1", ""},
