@@ -13,6 +13,7 @@ enum {
     /* Without a terminal, print what has changed once in a while, and not every step. */
     LINE_EVERY_MS = 5000,
     BRIEF_LINE_EVERY_MS = 20000,
+    NUMBERS_EVERY_MS = 30000, /* if only numbers have changed, as in a download */
     STATUS_MAX = 16 * 1024
 };
 
@@ -74,7 +75,9 @@ void cli_status_line_show(struct cli_status_line *l, const char *text)
     if (!l->s->err.is_terminal) {
         bool is_new = l->printed == NULL || !is_same(l->printed, text);
         uint64_t every_ms = l->s->is_brief ? BRIEF_LINE_EVERY_MS : LINE_EVERY_MS;
-        if (is_new && now_ms - l->printed_ms >= every_ms) {
+        bool has_changed = is_new || strcmp(l->printed, text) != 0;
+        if (has_changed &&
+            now_ms - l->printed_ms >= (is_new ? every_ms : NUMBERS_EVERY_MS)) {
             each_line(text, print, l->s);
             free(l->printed);
             l->printed = mu_xstrdup(text);
