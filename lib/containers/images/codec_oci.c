@@ -417,8 +417,7 @@ read_descriptor(struct oci_reader *r, json_t *value, const char *name)
         (void)mu_fail(first_error(r), MU_E_INVALID, "has a negative size in '%s'", name);
     }
     /* An engine would download the blob from any address that the image names. */
-    const json_t *urls = find_member(r, object, "urls");
-    if (urls != NULL && !(json_is_array(urls) && json_array_size(urls) == 0)) {
+    if (find_member(r, object, "urls") != NULL) {
         (void)mu_fail(first_error(r), MU_E_IMAGE,
                       "has 'urls' in '%s', but blobs must come from the registry", name);
     }

@@ -114,7 +114,6 @@ static void each_refusal_of_a_manifest_has_its_code(void **state)
         {EMBEDDED("'size':2,'data':'{}'"), MU_E_INVALID},
         {"{'schemaVersion':1,'fsLayers':[]}", MU_E_UNSUPPORTED},
         {"{'schemaVersion':3," CONFIG "}", MU_E_INVALID},
-        {WITH_LAYER("'urls':[]"), 0},
         {WITH_LAYER("'urls':['x']"), MU_E_IMAGE},
         {"{'config':{" DIGEST("a") ",'mediaType':'" PLUG_OCI_INDEX "'}}", MU_E_INVALID},
         {WITH_LAYER("'URL" LONG_S "':['x']"), MU_E_IMAGE},
