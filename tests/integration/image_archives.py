@@ -131,12 +131,12 @@ def an_archive_stays_inside_its_layer():
         deeds = [lambda at: [entry(f"{at}/new", b"x")], lambda at: [entry(f"{at}/secret", b"x")], lambda at: [changed(entry(f"{at}/."), mode=0o777, uid=5)],
                  lambda at: [entry(f"{at}/.wh.secret", b"")], lambda at: [entry(f"{at}/.wh..wh..opq", b"")], lambda at: [entry("stolen", hard=f"{at}/secret")],
                  lambda at: [entry("later/unlisted", b""), entry("later/.wh..wh..opq", b""), entry("later", link=at)]]
-        before = outside.stat()
+        before = outside.stat().st_ctime_ns
         for at in targets:
             for deed in deeds:
                 # The links are in the same archive, in an earlier archive of the layer, and in the layer below.
                 unpack(top, [tar_of([changed(entry("later"), mode=0o777, uid=5)])], [tar_of(ways + deed(at))], [tar_of(ways), tar_of(deed(at))], [tar_of(deed(at))])
-                check(outside.stat() == before and files_of(outside) == {"secret": b"secret"} and (outside / "secret").stat().st_nlink == 1
+                check(outside.stat().st_ctime_ns == before and files_of(outside) == {"secret": b"secret"} and (outside / "secret").stat().st_nlink == 1
                       and not any("overlay" in name for name in os.listxattr(outside)), "nothing outside has changed", at, deed(at))
 
 
