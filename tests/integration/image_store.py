@@ -270,6 +270,8 @@ def a_pull_onto_a_full_disk_fails_with_the_reason():
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
         save_image(f"{folder}/big:latest.tar", [busybox(), [entry("zeros", bytes(200_000_000))]])
         save_image(f"{folder}/small:latest.tar", [busybox(), HELLO])
+        for name in "old", "new":
+            save_oci(f"{folder}/{name}:1.tar", {f"{name}:1": [*layers_of(name), ("gzip", [entry(name, bytes(35_000_000))])]})
         disk = pathlib.Path(folder, "disk")
         disk.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=60m", "tmpfs", disk], check=True)
@@ -278,6 +280,11 @@ def a_pull_onto_a_full_disk_fails_with_the_reason():
                 text = failure_of(c, "big", "big")
                 check("the disk is almost full" in text or "no space left on device" in text, "the failure says that the disk is full", text)
                 check(run(c, "small", "small") == "from the image\n", "a small image can still be pulled")
+                run(c, "old", "old:1")
+                c.accepted("DELETE", "/v2/apps/old")
+                wait(lambda: len(list((disk / "store/uses").iterdir())) == 1, "the old image is unused")
+                check(run(c, "new", "new:1") == "new", "an unused image gives way to a new one")
+                check(run(c, "again", "small") == "from the image\n", "the used image has stayed")
         finally:
             subprocess.run(["umount", "--lazy", disk], check=True)
 

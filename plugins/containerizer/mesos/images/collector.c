@@ -251,8 +251,13 @@ static void on_pruned(void *arg, int status, const char *text)
         prune_end(p, status, text);
         return;
     }
-    host->log(host, MU_INFO, "image removed on request", "image=%s", p->removing);
+    host->log(host, MU_INFO, "unused image removed", "image=%s", p->removing);
     prune_next(p);
+}
+
+bool nat_collector_has_unused(struct nat_collector *c)
+{
+    return nat_stock_oldest(&c->s->stock, is_excluded, c) != NULL;
 }
 
 void nat_collector_prune(struct nat_collector *c,

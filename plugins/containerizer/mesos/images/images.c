@@ -3,7 +3,8 @@
  *
  *   search  Find the credentials for the registry. Skipped if the store has the image.
  *   pull    All waits for the same image with the same credentials share one pull.
- *           After a failure, the wait pulls without the credentials.
+ *           If the disk is too full, it removes the unused images and tries again.
+ *           After another failure, the wait pulls without the credentials.
  *   copy    If that fails too, find the masters' copy of the image, and pull that.
  *   use     Record on disk that the container uses the image, and read the image's
  *           configuration. A wait without a container only reads.
@@ -41,8 +42,9 @@ struct shared_pull {
     struct nat_images *s;
     char *name, *login; /* login NULL: no credentials */
     char *renewed;      /* as in its waits */
-    bool only_asks, renews_flat;
-    struct nat_pull *pull;
+    char *origin;
+    bool only_asks, renews_flat, has_made_space;
+    struct nat_pull *pull; /* NULL: it waits for the removal of unused images */
     uint64_t began_ms;
     struct nat_image_wait *waits;
 };
@@ -272,6 +274,7 @@ static void shared_free(struct shared_pull *p)
     free(p->name);
     free(p->login);
     free(p->renewed);
+    free(p->origin);
     free(p);
 }
 
@@ -321,13 +324,48 @@ static void after_failed_pull(struct nat_image_wait *w)
     }
 }
 
+static void on_pulled(void *arg, int status, const char *text, const char *digest);
+
+static void start_pull(struct shared_pull *p, const struct nat_image_name *name)
+{
+    const struct nat_pull_ask ask = {.name = name,
+                                     .folder = p->s->registry.folder,
+                                     .login = p->login,
+                                     .origin = p->origin,
+                                     .only_asks = p->only_asks,
+                                     .renews_flat = p->renews_flat,
+                                     .digest = p->renewed};
+    p->pull = nat_pull_start(&p->s->store, &ask, on_pulled, p);
+}
+
+static void on_space_made(void *arg, int status, const char *text)
+{
+    struct shared_pull *p = arg;
+    (void)status; /* the pull shows whether the space suffices */
+    (void)text;
+    if (p->waits != NULL) {
+        start_pull(p, &p->waits->name);
+    } else {
+        shared_free(p);
+    }
+}
+
 static void on_pulled(void *arg, int status, const char *text, const char *digest)
 {
     struct shared_pull *p = arg;
     struct nat_images *s = p->s;
+    /* The collector does not see the need, because a failed pull leaves nothing. */
+    if (status == -ENOSPC && !p->has_made_space &&
+        nat_collector_has_unused(s->collector)) {
+        p->has_made_space = true;
+        p->pull = NULL;
+        nat_collector_prune(s->collector, NULL, on_space_made, p);
+        return;
+    }
     struct nat_image_wait *waits = p->waits;
     const struct mu_host *host = s->n->host;
-    bool had_login = p->login != NULL;
+    bool may_omit_login = p->login != NULL && status != -ENOSPC;
+    status = status == -ENOSPC ? MU_E_IMAGE : status;
     if (status == 0 && !p->only_asks) {
         host->gauge_set(host,
                         "containerizer/mesos/provisioner/docker_store/image_pull_ms",
@@ -350,7 +388,7 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
             resolve_later(w, digest, "");
         } else if (status == 0) {
             begin_use(w, digest);
-        } else if (status == MU_E_IMAGE && had_login) {
+        } else if (status == MU_E_IMAGE && may_omit_login) {
             /* Registries refuse expired credentials even for a public image. */
             begin_pull(w, NULL, "");
         } else if (status == MU_E_IMAGE) {
@@ -382,19 +420,12 @@ static void begin_pull(struct nat_image_wait *w, const char *login, const char *
                                   .name = plug_strdup(w->name.full),
                                   .login = plug_strdup(login),
                                   .renewed = plug_strdup(w->renewed),
+                                  .origin = plug_strdup(origin),
                                   .only_asks = w->only_resolves,
                                   .renews_flat = only_inspects(w),
                                   .began_ms = s->n->host->now_ms(s->n->host)};
         s->pulls = p;
-        p->pull = nat_pull_start(&s->store,
-                                 &(struct nat_pull_ask){.name = &w->name,
-                                                        .folder = s->registry.folder,
-                                                        .login = login,
-                                                        .origin = origin,
-                                                        .only_asks = p->only_asks,
-                                                        .renews_flat = p->renews_flat,
-                                                        .digest = p->renewed},
-                                 on_pulled, p);
+        start_pull(p, &w->name);
     }
     w->pull = p;
     w->next = p->waits;
@@ -520,7 +551,7 @@ void nat_images_cancel(struct nat_image_wait *w)
         struct shared_pull *p = w->pull;
         PLUG_UNLINK(&p->waits, w);
         wait_free(w);
-        if (p->waits == NULL) {
+        if (p->waits == NULL && p->pull != NULL) {
             nat_pull_cancel(p->pull);
             shared_free(p);
         }
@@ -532,7 +563,7 @@ int nat_images_progress(const struct nat_image_wait *w,
                         uint64_t *out_mark,
                         struct mu_buf *text)
 {
-    if (w->pull == NULL) {
+    if (w->pull == NULL || w->pull->pull == NULL) {
         return -ESRCH;
     }
     nat_pull_progress(w->pull->pull, out_mark, text);

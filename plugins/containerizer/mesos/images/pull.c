@@ -66,6 +66,7 @@ struct nat_pull {
     bool lacks_archives;
     struct mu_pairs new_layers; /* the keys and directories of the finished ones */
     char *failure;              /* of the step "unpack"; NULL: none */
+    bool lacks_space, is_emptied;
     /* Why give_up() has killed the program of this step. Empty if it has not. */
     char verdict[256];
 
@@ -119,9 +120,36 @@ static void maybe_free(struct nat_pull *p)
     }
 }
 
+static void finish(struct nat_pull *p, int code, const char *text);
+
+static void on_emptied(void *arg, int status, const char *text)
+{
+    struct nat_pull *p = arg;
+    (void)status; /* finish() tries again */
+    (void)text;
+    p->tool = NULL;
+    finish(p, -ENOSPC, p->verdict);
+}
+
+/* The caller may pull again at once, so the space must be free when it hears of this. */
+static void empty_first(struct nat_pull *p)
+{
+    const char *const argv[] = {"rm", "-rf", "--one-file-system", "--", p->dir, NULL};
+    const struct nat_tool_ask ask = {.dir = p->s->shelf.dir, .argv = argv};
+    (void)snprintf(p->verdict, sizeof(p->verdict),
+                   "the disk is almost full, and has no space for the image in '%.150s'",
+                   p->s->shelf.dir);
+    p->is_emptied = true;
+    p->tool = nat_tool_start(p->s->n, &ask, on_emptied, p);
+}
+
 static void finish(struct nat_pull *p, int code, const char *text)
 {
     const struct mu_host *host = host_of(p);
+    if (code < 0 && p->lacks_space && !p->is_emptied && p->dir != NULL) {
+        empty_first(p);
+        return;
+    }
     host->timer_cancel(host, p->timer);
     p->timer = NULL;
     if (code == 0) {
@@ -147,7 +175,8 @@ static void finish(struct nat_pull *p, int code, const char *text)
         (void)snprintf(full, sizeof(full), "image '%s' cannot be pulled: %s%s%s%s",
                        p->name.given, text, p->origin[0] == '\0' ? "" : " (", p->origin,
                        p->origin[0] == '\0' ? "" : ")"); /* may be cut */
-        p->cb(p->arg, p->s->n->is_stopping ? -ECANCELED : MU_E_IMAGE, full, NULL);
+        int status = p->lacks_space ? -ENOSPC : MU_E_IMAGE;
+        p->cb(p->arg, p->s->n->is_stopping ? -ECANCELED : status, full, NULL);
     }
     if (p->is_pinned) {
         nat_store_unpin(p->s, p->digest);
@@ -322,17 +351,18 @@ static void sync_files(void *arg)
     struct nat_pull *p = arg;
     struct statvfs disk;
     /* An almost full disk has no space for the layers of a failed pull. */
-    bool keeps_none = p->failure != NULL &&
-                      (fstatvfs(p->dir_fd, &disk) < 0 || nat_disk_is_short(&disk));
+    bool keeps_none =
+        p->failure != NULL && fstatvfs(p->dir_fd, &disk) == 0 && nat_disk_is_short(&disk);
     for (size_t i = 0; !keeps_none && i < p->layers.count; i++) {
         mu_auto_free char *dir = nat_layout_layer_dir(p->dir, &p->layers.v[i]);
         if (!p->layers.v[i].is_stored && (p->failure == NULL || access(dir, F_OK) == 0)) {
             mu_pairs_set(&p->new_layers, p->layers.v[i].key, dir);
         }
     }
-    p->code = p->failure != NULL
-                  ? 0
-                  : nat_layout_write_image(p->dir, &p->image, &p->layers, &p->err);
+    p->code = keeps_none ? -ENOSPC : 0;
+    if (p->failure == NULL) {
+        p->code = nat_layout_write_image(p->dir, &p->image, &p->layers, &p->err);
+    }
     /* An image has thousands of files. One call for the whole file system is much faster
      * than one for each of them. */
     if (p->code == 0 && (p->failure == NULL || p->new_layers.count > 0) &&
@@ -345,6 +375,7 @@ static void sync_files(void *arg)
 static void on_synced(void *arg)
 {
     struct nat_pull *p = arg;
+    p->lacks_space |= p->code == -ENOSPC;
     if (p->code < 0) {
         finish(p, p->code, p->failure != NULL ? p->failure : p->err.text);
     } else {
@@ -589,14 +620,9 @@ static void on_measured(void *arg)
     free(mu_steal(&p->progress_file));
     p->progress = p->measured;
     /* muster-image also stops by itself, but skopeo does not. */
-    if (nat_disk_is_short(&p->measured_disk)) {
-        char text[sizeof(p->verdict)];
-        (void)snprintf(text, sizeof(text),
-                       "the disk is almost full: only %.0f MB are free in '%.128s'",
-                       (double)p->measured_disk.f_bavail *
-                           (double)p->measured_disk.f_frsize / 1e6,
-                       p->s->shelf.dir);
-        give_up(p, text);
+    if (nat_disk_is_short(&p->measured_disk) && p->tool != NULL && p->step != ASK) {
+        p->lacks_space = true;
+        give_up(p, "the disk is almost full");
     }
     maybe_free(p);
 }

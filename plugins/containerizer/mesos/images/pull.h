@@ -47,8 +47,9 @@ struct nat_pull_ask {
 };
 
 /* Called when the pull is over. The pull frees itself afterwards. On failure, status is
- * negative and `text` is the message for the task's status. On success, status is 0 and
- * `digest` identifies the image. The image is not removed before the callback returns. */
+ * negative and `text` is the message for the task's status. -ENOSPC: the disk is almost
+ * full, and the pull's files are gone. On success, status is 0 and `digest` identifies
+ * the image. The image is not removed before the callback returns. */
 typedef void (*nat_pull_cb)(void *arg, int status, const char *text, const char *digest);
 
 /* All strings are copied. cb runs once, never inside this call. */

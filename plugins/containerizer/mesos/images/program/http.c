@@ -35,7 +35,7 @@ struct exchange {
     size_t header_count;
     struct mu_buf body;
     bool has_begun;
-    char error[CURL_ERROR_SIZE];
+    char error[CURL_ERROR_SIZE], text[CURL_ERROR_SIZE];
 };
 
 static void forget_headers(struct exchange *x)
@@ -113,6 +113,23 @@ static int error_of(CURLcode code)
     return -EPROTO;
 }
 
+static const char *explain(struct exchange *x, CURLcode code)
+{
+    const char *reason = x->error[0] != '\0' ? x->error : curl_easy_strerror(code);
+    const char *advice = "";
+    if (code == CURLE_WRITE_ERROR) {
+        reason = "the response is too large";
+    } else if (code == CURLE_PEER_FAILED_VERIFICATION) {
+        advice =
+            ". Save a private CA as /etc/containers/certs.d/HOST:PORT/ca.crt on the host";
+    } else if (code == CURLE_SSL_CONNECT_ERROR) {
+        advice = ". If the registry has no TLS, mark it as insecure in "
+                 "/etc/containers/registries.conf.d on the host";
+    }
+    (void)snprintf(x->text, sizeof(x->text), "%.120s%s", reason, advice); /* fits */
+    return x->text;
+}
+
 /* With `adds_tls`, the request for an http:// URL uses TLS. Nothing verifies the server
  * then, as nothing would without TLS. */
 static struct mu_http_answer perform(struct exchange *x, bool adds_tls)
@@ -131,10 +148,8 @@ static struct mu_http_answer perform(struct exchange *x, bool adds_tls)
     CURLcode code = curl_easy_perform(curl);
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
     if (code != CURLE_OK) {
-        const char *text = x->error[0] != '\0' ? x->error : curl_easy_strerror(code);
-        return (struct mu_http_answer){
-            .status = error_of(code),
-            .error_text = code == CURLE_WRITE_ERROR ? "the response is too large" : text};
+        return (struct mu_http_answer){.status = error_of(code),
+                                       .error_text = explain(x, code)};
     }
     return (struct mu_http_answer){.status = status_of(curl),
                                    .headers = x->headers,

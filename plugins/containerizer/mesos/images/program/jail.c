@@ -56,7 +56,7 @@ static int limit_memory(void)
 #endif
 }
 
-static int filter_calls(void)
+static int allow_calls(scmp_filter_ctx filter)
 {
     /* Each architecture has only some of these calls. */
     static const char *const allowed[] = {"brk",
@@ -105,12 +105,16 @@ static int filter_calls(void)
                                           "utimensat",
                                           "utimensat_time64",
                                           "write"};
-    scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));
-    int rc = filter == NULL ? -ENOMEM : 0;
+    int rc = 0;
     for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(allowed); i++) {
         int number = seccomp_syscall_resolve_name(allowed[i]);
         rc = number < 0 ? 0 : seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
     }
+    return rc;
+}
+
+static int allow_limited_calls(scmp_filter_ctx filter)
+{
     /* Libraries look for their settings and modules below the root, which the archive
      * now controls. glibc's iconv would load such a module. So no existing file can be
      * opened, and no memory becomes executable. */
@@ -127,6 +131,7 @@ static int filter_calls(void)
         /* Commands up to 3 only concern the descriptor. Others can send signals. */
         {"fcntl", 1, ~(scmp_datum_t)3, 0},
         {"fcntl64", 1, ~(scmp_datum_t)3, 0}};
+    int rc = 0;
     for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(limited); i++) {
         const struct scmp_arg_cmp test = {limited[i].argument, SCMP_CMP_MASKED_EQ,
                                           limited[i].mask, limited[i].value};
@@ -135,7 +140,19 @@ static int filter_calls(void)
                  ? 0
                  : seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &test);
     }
-    rc = rc < 0 ? rc : seccomp_load(filter);
+    return rc;
+}
+
+static int filter_calls(void)
+{
+    scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));
+    int rc = filter == NULL ? -ENOMEM : allow_calls(filter);
+    if (rc == 0) {
+        rc = allow_limited_calls(filter);
+    }
+    if (rc == 0) {
+        rc = seccomp_load(filter);
+    }
     seccomp_release(filter);
     return rc;
 }
