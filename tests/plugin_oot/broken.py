@@ -61,7 +61,8 @@ REGISTRIES += [
 ][:0 if os.environ.get("TEST_SHORT") else None]
 CONTAINERIZERS += [
     ("cuts variables at 255 bytes", "x.c", ['"%s=%s", name, value', '"%s=%.255s", name, value'], RANDOM, "its own variables"),
-    ("leaks the agent's environment", "x.c", ["(void)execve(shell, argv, env);", "for (; *env; env++) putenv(*env); (void)execv(shell, argv);", "#define TURN_MS", "int putenv(char *);\n#define TURN_MS"],
+    ("leaks the agent's environment", "x.c", ["(void)execve(shell, argv, env);", "for (; *env; env++) putenv(*env); (void)execv(shell, argv);",
+                                              "#define TURN_MS", "int putenv(char *);\n#define TURN_MS"],
      RANDOM, "its own variables"),
     ("destroys all containers", "x.c", ["(void)box_kill(c, id, SIGKILL, NULL);", "for (struct box *b = c->boxes; b; b = b->next) (void)box_kill(c, &b->id, SIGKILL, NULL);"],
      RANDOM, "another container"),
