@@ -7,7 +7,6 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
-import re
 import shutil
 import signal
 import subprocess
