@@ -92,6 +92,7 @@ static int allow_calls(scmp_filter_ctx filter)
                                           "readlinkat",
                                           "rmdir",
                                           "rt_sigreturn",
+                                          "sigaltstack",
                                           "stat",
                                           "statfs",
                                           "statfs64",
