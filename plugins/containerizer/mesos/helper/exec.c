@@ -9,10 +9,10 @@
  *   program  is in the container's namespaces and cgroups.
  *
  * If the container has no PID namespace, outer and inner are the same process. They are
- * also one process for a program on the host, such as muster-image, which pulls images. The
- * agent's connection ends when both outer and inner have exited. Outer and inner block
- * all signals, as a supervisor does, because a signal to the whole container is not meant
- * for them.
+ * also one process for a program on the host, such as muster-image, which pulls images.
+ * The agent's connection ends when both outer and inner have exited. Outer and inner
+ * block all signals, as a supervisor does, because a signal to the whole container is not
+ * meant for them.
  *
  * If the program's streams are a terminal, the program is the leader of the terminal's
  * session. The agent hangs the terminal up when the user disconnects, and the kernel does
