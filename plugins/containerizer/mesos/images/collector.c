@@ -255,11 +255,6 @@ static void on_pruned(void *arg, int status, const char *text)
     prune_next(p);
 }
 
-bool nat_collector_has_unused(struct nat_collector *c)
-{
-    return nat_stock_oldest(&c->s->stock, is_excluded, c) != NULL;
-}
-
 void nat_collector_prune(struct nat_collector *c,
                          const struct mu_strings *excluded,
                          nat_pruned_cb cb,

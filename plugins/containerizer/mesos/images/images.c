@@ -43,7 +43,7 @@ struct shared_pull {
     char *name, *login; /* login NULL: no credentials */
     char *renewed;      /* as in its waits */
     char *origin;
-    bool only_asks, renews_flat, has_made_space;
+    bool only_asks, renews_flat, has_waited_for_space;
     struct nat_pull *pull; /* NULL: it waits for the removal of unused images */
     uint64_t began_ms;
     struct nat_image_wait *waits;
@@ -57,7 +57,7 @@ struct nat_images {
     struct nat_store store;
     struct nat_collector *collector;
     struct shared_pull *pulls;
-    bool is_recovered;
+    bool is_recovered, is_making_space;
 };
 
 struct nat_image_wait {
@@ -340,26 +340,44 @@ static void start_pull(struct shared_pull *p, const struct nat_image_name *name)
 
 static void on_space_made(void *arg, int status, const char *text)
 {
-    struct shared_pull *p = arg;
-    (void)status; /* the pull shows whether the space suffices */
+    struct nat_images *s = arg;
+    (void)status; /* the pulls show whether the space suffices */
     (void)text;
-    if (p->waits != NULL) {
-        start_pull(p, &p->waits->name);
-    } else {
-        shared_free(p);
+    s->is_making_space = false;
+    for (struct shared_pull *p = s->pulls, *next; p != NULL; p = next) {
+        next = p->next;
+        if (p->pull == NULL && p->waits != NULL) {
+            start_pull(p, &p->waits->name);
+        } else if (p->pull == NULL) {
+            shared_free(p);
+        }
     }
+}
+
+/* The collector does not see the need, because a failed pull leaves nothing. */
+static void make_space(struct nat_images *s)
+{
+    /* The host's copy of an image is the fallback of its pull. */
+    struct mu_strings spared = {0};
+    for (const struct shared_pull *p = s->pulls; p != NULL; p = p->next) {
+        mu_strings_add(&spared, p->name);
+    }
+    s->is_making_space = true;
+    nat_collector_prune(s->collector, &spared, on_space_made, s);
+    mu_strings_release(&spared);
 }
 
 static void on_pulled(void *arg, int status, const char *text, const char *digest)
 {
     struct shared_pull *p = arg;
     struct nat_images *s = p->s;
-    /* The collector does not see the need, because a failed pull leaves nothing. */
-    if (status == -ENOSPC && !p->has_made_space &&
-        nat_collector_has_unused(s->collector)) {
-        p->has_made_space = true;
+    /* Another pull may have made space meanwhile, so each pull gets a second attempt. */
+    if (status == -ENOSPC && !p->has_waited_for_space) {
+        p->has_waited_for_space = true;
         p->pull = NULL;
-        nat_collector_prune(s->collector, NULL, on_space_made, p);
+        if (!s->is_making_space) {
+            make_space(s);
+        }
         return;
     }
     struct nat_image_wait *waits = p->waits;
