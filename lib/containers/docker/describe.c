@@ -279,9 +279,8 @@ static char *join(const char *directory, const char *path)
 }
 
 /* A service's volume also has a mount in the sandbox, which its file does not show. That
- * mount must not be a way around `:ro`, so it is writable only if another mount of the
- * whole volume is. */
-static bool is_only_read(const struct build *b, const struct mu_volume *volume)
+ * mount must not be a way around `:ro`, also for a part of the volume. */
+static bool has_read_only_mount(const struct build *b, const struct mu_volume *volume)
 {
     const struct mu_volumes *all = &b->container->volumes;
     if (!plug_is_task_of_service(b->task) || volume->container_path[0] == '/' ||
@@ -289,18 +288,14 @@ static bool is_only_read(const struct build *b, const struct mu_volume *volume)
         return false;
     }
     size_t len = strlen(volume->host_path);
-    bool has_other = false;
     for (const struct mu_volume *v = all->v; v < all->v + all->count; v++) {
-        if (v == volume || v->host_path == NULL ||
-            strncmp(v->host_path, volume->host_path, len) != 0) {
-            continue;
+        if (v->read_only && v->host_path != NULL &&
+            strncmp(v->host_path, volume->host_path, len) == 0 &&
+            (v->host_path[len] == '\0' || v->host_path[len] == '/')) {
+            return true;
         }
-        if (v->host_path[len] == '\0' && !v->read_only) {
-            return false;
-        }
-        has_other |= v->host_path[len] == '\0' || v->host_path[len] == '/';
     }
-    return has_other;
+    return false;
 }
 
 static int
@@ -335,7 +330,7 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     char *target =
         *inside == '/' ? plug_strdup(inside) : join(b->d->sandbox_directory, inside);
     struct dkr_mount *m = dkr_description_add_mount(b->d, DKR_MOUNT_BIND, host, target);
-    m->is_read_only = volume->read_only || is_only_read(b, volume);
+    m->is_read_only = volume->read_only || has_read_only_mount(b, volume);
     m->options = plug_strdup(m->is_read_only ? "ro" : "rw");
     m->volume_index = dkr_number_of(volume - b->container->volumes.v);
     m->is_seeded = is_seeded(b, m);
