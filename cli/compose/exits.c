@@ -108,6 +108,13 @@ int verb_exit_code(struct verb *v, const char *path, const json_t *app, int *out
     mu_strings_add(&paths, path);
     int status = cli_writers_each(v->s, &paths, false, note_last_exit, &last);
     mu_strings_release(&paths);
+    /* A run that never started has no exit code, and that of an earlier run is no
+     * success. */
+    if (status == CLI_DONE && app == NULL && last.code == 0) {
+        json_auto_t *jobs = cli_jobs_below(v->s, path);
+        const json_t *run = json_object_get(cli_job_of_service(jobs, path), "lastRun");
+        last.code = cli_is(run, "status", "SUCCESS") ? 0 : CLI_NO_EXIT_CODE;
+    }
     *out_code = last.code;
     return status;
 }

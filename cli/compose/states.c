@@ -208,7 +208,11 @@ static int run_exited_job(struct verb *v, const json_t *job)
 static int start_selection(struct verb *v, const struct mu_strings *apps)
 {
     json_auto_t *jobs =
-        v->wishes.service_count > 0 ? cli_jobs_below(v->s, v->group) : NULL;
+        v->wishes.service_count > 0 ? cli_jobs_glance(v->s, v->group) : json_array();
+    if (jobs == NULL) {
+        cli_error(v->s, "The leader has not listed the project's jobs. Try again.");
+        return CLI_FAILED;
+    }
     json_auto_t *exited = json_array();
     size_t i;
     const json_t *job;
