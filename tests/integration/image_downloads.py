@@ -26,6 +26,10 @@ DOCKER, OCI = "application/vnd.docker.", "application/vnd.oci.image."
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
+    def handle(self):
+        if self.rfile.peek(1)[:1] != b"\x16":  # skopeo tries TLS first
+            super().handle()
+
     def do_GET(self):
         r = self.server
         name = self.path.rsplit("/", 1)[1]
@@ -34,12 +38,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         r.asked.append((name, start))
         if r.gate and (refusal := r.gate(self)):
             return self.answer(refusal[0], b'{"token": "good"}' if refusal[0] == 200 else b"{}", headers=refusal[1:])
+        if self.path == "/v2/":
+            return self.answer(200, b"{}")
         fault = r.faults[name].pop(0) if r.faults.get(name) else None
         if data is None or isinstance(fault, int):
             return self.answer(fault or 404, b'{"errors": [{"message": "the reason"}]}')
         start = 0 if fault == "no range" else start
         body = data[start:]
-        self.answer(206 if start else 200, body, len(body) // 2 if fault in ("cut", "hold") else None, digest_of(data))
+        self.answer(206 if start else 200, body, len(body) // 2 if fault in ("cut", "hold") else None, digest_of(data), [("Content-Type", r.types[digest_of(data)])])
         if fault == "hold":
             r.released.wait(120)
         self.close_connection = fault in ("cut", "hold")
@@ -69,7 +75,7 @@ class FaultyRegistry(http.server.ThreadingHTTPServer):
 
     def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.files, self.faults, self.asked, self.released = {}, {}, [], threading.Event()
+        self.files, self.types, self.faults, self.asked, self.released = {}, {}, {}, [], threading.Event()
         self.socket = tls.wrap_socket(self.socket, server_side=True) if tls else self.socket
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
@@ -83,14 +89,15 @@ class FaultyRegistry(http.server.ThreadingHTTPServer):
 
     def add(self, data, kind, **members):
         data = data if isinstance(data, bytes) else json.dumps({"schemaVersion": 2, "mediaType": kind, **data}).encode()
-        self.files[digest_of(data)] = data
+        self.files[digest_of(data)], self.types[digest_of(data)] = data, kind
         return {"mediaType": kind, "digest": digest_of(data), "size": len(data), **members}
 
     def image(self, *texts, pack=gzip.compress, layer_type=OCI + "layer.v1.tar+gzip"):
         """Returns the descriptors of the manifest, the configuration and the layers. The last text is in /hello."""
         tars = [tar_of(busybox()), *(tar_of([entry("hello", text.encode()), entry("more", os.urandom(300_000))]) for text in texts)]
         layers = [self.add(pack(tar) if number else tar, layer_type) for number, tar in enumerate(tars)]
-        config = self.add(json.dumps({"os": "linux", "rootfs": {"diff_ids": list(map(digest_of, tars))}}).encode(), DOCKER + "container.image.v1+json")
+        settings = {"os": "linux", "architecture": ARCHITECTURE, "rootfs": {"type": "layers", "diff_ids": list(map(digest_of, tars))}}
+        config = self.add(json.dumps(settings).encode(), DOCKER + "container.image.v1+json")
         return self.add({"config": config, "layers": layers}, DOCKER + "distribution.manifest.v2+json"), config, *layers
 
     def index(self, *entries):

@@ -196,7 +196,7 @@ def a_stored_restriction_that_no_agent_enforces_stops_nothing(h):
     check(get(API, "/muster/apps/restricted")["warnings"], "the app has a warning")
     wait_deployed()
     accepted(API, "PUT", "/v2/apps/restricted", {"cmd": "sleep 999"})
-    wait(lambda: "containerizer 'mesos'" in json.dumps(get(API, "/v2/deployments?embed=waitingFor")), "a changed definition waits for an agent that enforces it")
+    wait(lambda: "containerizer 'native'" in json.dumps(get(API, "/v2/deployments?embed=waitingFor")), "a changed definition waits for an agent that enforces it")
 
 
 def open_part(part):
