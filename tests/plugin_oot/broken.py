@@ -54,10 +54,9 @@ CONTAINERIZERS = [
 RANDOM = "random_operations_match"
 REGISTRIES += [
     ("deletes the keys below a deleted one too", "registry.c", ['encode_key(s, "data/", key), NULL)', 'encode_key(s, "data/", key), key[1] == 0 ? encode_key(s, "data/", "a0") : NULL)'],
-     RANDOM, "all acknowledged commits"),
+     RANDOM, "one writer|all acknowledged commits"),
     ("mixes the stores whose names begin alike", "registry.c", ['"%s/%s/", g->prefix', '"%s/%.4s/", g->prefix'], RANDOM, "one writer|all acknowledged commits"),
     ("forgets the deletions when it repairs a commit", "registry.c", ['in_area(key, "staged/del/") != NULL', "false"], RANDOM, "each of them whole"),
-    ("keeps the staged operations of a dead commit", "registry.c", ["plan_unstaging(s, r->plan); /* an earlier", "/* an earlier"], RANDOM, "each of them whole"),
 ][:0 if os.environ.get("TEST_SHORT") else None]
 CONTAINERIZERS += [
     ("cuts variables at 255 bytes", "x.c", ['"%s=%s", name, value', '"%s=%.255s", name, value'], RANDOM, "its own variables"),
