@@ -285,6 +285,9 @@ def a_pull_onto_a_full_disk_fails_with_the_reason():
                 wait(lambda: len(list((disk / "store/uses").iterdir())) == 1, "the old image is unused")
                 check(run(c, "new", "new:1") == "new", "an unused image gives way to a new one")
                 check(run(c, "again", "small") == "from the image\n", "the used image has stayed")
+            with Cluster([f"--docker_registry={folder}", f"--docker_store_dir={disk}/store", '--image_gc_config={"image_disk_headroom": 0}'], docker="") as c:
+                check("the disk is almost full" in failure_of(c, "old", "old:1"), "the pull lacks space")
+                check(list((disk / "store/layers").glob("*/new")), "with a headroom of 0, an unused image stays")
         finally:
             subprocess.run(["umount", "--lazy", disk], check=True)
 

@@ -152,6 +152,11 @@ void nat_collector_watch(struct nat_collector *c)
     }
 }
 
+bool nat_collector_is_on(const struct nat_collector *c)
+{
+    return c->config.headroom > 0;
+}
+
 void nat_collector_stop(struct nat_collector *c)
 {
     const struct mu_host *host = c->s->n->host;

@@ -24,6 +24,9 @@ void nat_collector_destroy(struct nat_collector *c); /* accepts NULL */
 void nat_collector_watch(struct nat_collector *c);
 void nat_collector_stop(struct nat_collector *c);
 
+/* False if the operator has turned the removal of images off, with a headroom of 0. */
+bool nat_collector_is_on(const struct nat_collector *c);
+
 /* See nat_images_prune(). */
 typedef void (*nat_pruned_cb)(void *arg, int status, const char *text);
 void nat_collector_prune(struct nat_collector *c,

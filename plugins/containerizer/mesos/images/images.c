@@ -372,7 +372,8 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
     struct shared_pull *p = arg;
     struct nat_images *s = p->s;
     /* Another pull may have made space meanwhile, so each pull gets a second attempt. */
-    if (status == -ENOSPC && !p->has_waited_for_space) {
+    if (status == -ENOSPC && !p->has_waited_for_space &&
+        nat_collector_is_on(s->collector)) {
         p->has_waited_for_space = true;
         p->pull = NULL;
         if (!s->is_making_space) {
