@@ -4,14 +4,14 @@ lib_kwargs = {'include_directories': inc_plugins, 'pic': true, 'gnu_symbol_visib
 foreach folder : ['base', 'domain', 'system', 'tls', 'gzip', 'codec', 'credentials', 'join', 'backup', 'store', 'checks', 'probe']
     subdir(folder)
 endforeach
-foreach list : is_batched ? ['base_sources', 'domain_sources', 'codec_sources'] : []
+foreach list : is_batched ? ['base_sources', 'domain_sources', 'definition_sources', 'codec_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 
 # The folders base and domain need only the C library. The programs, the locked plugins and the tests link them statically. The other
 # plugins link the same code as libmuster.so, which exports only the symbols that are marked MU_API.
 mu_plain = static_library('mu_plain', plain_sources, kwargs: lib_kwargs, dependencies: dep_m)
-mu_base = static_library('mu_base', base_sources, container_sources, domain_sources, objects: mu_plain.extract_all_objects(recursive: false), kwargs: lib_kwargs, dependencies: dep_m)
+mu_base = static_library('mu_base', base_sources, container_sources, domain_sources, definition_sources, objects: mu_plain.extract_all_objects(recursive: false), kwargs: lib_kwargs, dependencies: dep_m)
 libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
     version: meson.project_version(), soversion: '0', install: true)
 

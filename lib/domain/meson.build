@@ -1,10 +1,6 @@
+# Only plugins and the command line work with definitions. These files are a group of their own, so that the daemon does not link them.
+definition_sources = files('app/app.c', 'app/app_write.c', 'app/compose.c', 'app/exposed.c', 'app/fields.c', 'app/pod.c')
 domain_sources = files(
-    'app/app.c',
-    'app/app_write.c',
-    'app/compose.c',
-    'app/exposed.c',
-    'app/fields.c',
-    'app/pod.c',
     'app/verdict.c',
     'app/volumes.c',
     'attributes.c',

@@ -27,6 +27,7 @@ MAX_DAEMON_LINES = 102000
 SHARED_SOURCES = ("/sanitizer_hooks.c", "/docs/definition.schema.json")  # the second is data, which masters serve
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
+OWN_GROUP = re.findall(r"'(.*?)'", re.search("definition_sources = (.*)", (ROOT / "lib/domain/meson.build").read_text())[1])
 # Extensions use the stable ABI, except those that are named here.
 # `projects` stores and deletes whole jobs, and the stable interface "jobs" can only list them and run one once.
 LOCKED = ("framework_", "api_mesos_v", "api_jobs", "extension_fetcher", "extension_projects", "extension_store", "extension_usage")
@@ -64,7 +65,7 @@ def the_daemon_has_no_code_of_plugins_or_commands():
 def linked_files(root, build):
     """The C files of lib/ in the daemon. The linker takes an object whole or not at all, so the daemon then has all its global symbols."""
     in_daemon = set(symbols(build / "core/muster", "--defined-only"))
-    whole = {path for folder in LINKED_WHOLE for path in (root / "lib" / folder).rglob("*.c")}
+    whole = {path for folder in LINKED_WHOLE for path in (root / "lib" / folder).rglob("*.c")} - {root / "lib/domain" / name for name in OWN_GROUP}
     sources = {build / unit["output"]: (build / unit["file"]).resolve() for unit in json.loads((build / "compile_commands.json").read_text())}
     objects = [path for path, source in sources.items() if source.is_relative_to(root / "lib") and source not in whole and path.exists()]
     defined = collections.defaultdict(set)
