@@ -199,6 +199,16 @@ static void on_namespace_id(void *arg, const struct nlmsghdr *h)
         number_of(h, sizeof(struct rtgenmsg), NETNSA_NSID);
 }
 
+static bool is_veth(const struct nlmsghdr *h)
+{
+    static const char kind[] = "veth";
+    /* The kernel puts the kind first. */
+    const struct rtattr *first = value_of(h, sizeof(struct ifinfomsg), IFLA_LINKINFO);
+    return first != NULL && first->rta_type == IFLA_INFO_KIND &&
+           first->rta_len == RTA_LENGTH(sizeof(kind)) &&
+           memcmp(first + 1, kind, sizeof(kind)) == 0;
+}
+
 /* The container may have further links, also in other networks of Docker. */
 static void on_host_link(void *arg, const struct nlmsghdr *h)
 {
@@ -210,10 +220,10 @@ static void on_host_link(void *arg, const struct nlmsghdr *h)
         number_of(h, sizeof(*m), IFLA_LINK_NETNSID) != v->namespace_id) {
         return;
     }
-    unsigned kind = strcmp(name, v->name.s) == 0                  ? VETH_OURS
-                    : master == v->waiting_bridge                 ? VETH_WAITING
-                    : master < 0 && strncmp(name, "veth", 4) == 0 ? VETH_LOOSE
-                                                                  : VETH_NONE;
+    unsigned kind = strcmp(name, v->name.s) == 0  ? VETH_OURS
+                    : master == v->waiting_bridge ? VETH_WAITING
+                    : master < 0 && is_veth(h)    ? VETH_LOOSE
+                                                  : VETH_NONE;
     if (kind > v->kind) {
         v->kind = kind;
         v->index = m->ifi_index;
