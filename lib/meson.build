@@ -12,8 +12,6 @@ endforeach
 # plugins link the same code as libmuster.so, which exports only the symbols that are marked MU_API.
 mu_plain = static_library('mu_plain', plain_sources, kwargs: lib_kwargs, dependencies: dep_m)
 mu_base = static_library('mu_base', base_sources, container_sources, domain_sources, definition_sources, objects: mu_plain.extract_all_objects(recursive: false), kwargs: lib_kwargs, dependencies: dep_m)
-libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
-    version: meson.project_version(), soversion: '0', install: true)
 
 mu_codec = static_library('mu_codec', codec_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: dep_jansson)
 mu_system = static_library('mu_system', system_sources, kwargs: lib_kwargs, c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir),
@@ -35,7 +33,9 @@ foreach folder : ['kit', 'apps', 'containers', 'peers', 'rights', 'services/traf
 endforeach
 plug_common = static_library('plug_common', common_sources, kwargs: lib_kwargs, link_with: [plug_kit, plug_settings])
 dep_common = declare_dependency(link_with: [plug_common, plug_older_words], dependencies: dep_kit)
-dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])
+libmuster = shared_library('muster', link_whole: [mu_base, plug_describe], link_with: plug_common, dependencies: dep_m,
+    version: meson.project_version(), soversion: '0', install: true)
+dep_images = declare_dependency(link_with: [plug_images, plug_describe], dependencies: [dep_common, dep_jansson])
 dep_json_routes = declare_dependency(dependencies: [dep_common, dep_jansson, dep_http_wire])
 dep_program_run = declare_dependency(dependencies: [dep_common, dep_uv])
 

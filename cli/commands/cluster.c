@@ -510,6 +510,10 @@ static void say_runtimes(struct cli_session *s, const json_t *node)
             cli_say(s, "%-10s %s (Docker tasks %s)", "Runtimes", names, meanings[i][1]);
         }
     }
+    if (json_array_size(json_object_get(node, "lacks_abilities")) > 0) {
+        mu_auto_free char *lacks = cli_joined(json_object_get(node, "lacks_abilities"));
+        cli_say(s, "%-10s %s (abilities of its containerizer)", "Lacks", lacks);
+    }
 }
 
 static void say_node(struct cli_session *s, const json_t *node)

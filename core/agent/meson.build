@@ -53,4 +53,5 @@ runtime_sources += files(
     'driver/runtimes.c',
     'driver/sandbox.c',
     'driver/secrets.c',
+    'driver/variables.c',
 )

@@ -302,6 +302,13 @@ int agent_role_create(struct roles *r, struct mu_error *err)
     };
     r->drivers.agent = agent_driver_create(&cfg);
     mu_pairs_release(&environment);
+    static const struct plug_containerizers_calls containerizers = {
+        sizeof(containerizers), agent_driver_containerizer_at};
+    rc = rt_host_offer(r->host, PLUG_CONTAINERIZERS_INTERFACE, &containerizers,
+                       r->drivers.agent, err);
+    if (rc < 0) {
+        return rc;
+    }
     return rt_host_offer(r->host, MU_LOCAL_VOLUMES_INTERFACE, &local_volumes_calls,
                          agent_driver_local_volumes(r->drivers.agent), err);
 }

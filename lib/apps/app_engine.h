@@ -5,7 +5,8 @@
 
 #include <muster/app.h>
 
-#include "containers/docker/engine_only.h"
+#include "containers/compose_labels.h"
+#include "containers/docker/needs.h"
 #include "containers/images/pins.h"
 
 static inline bool plug_app_is_docker(const struct mu_app *app)
@@ -13,19 +14,34 @@ static inline bool plug_app_is_docker(const struct mu_app *app)
     return app->pod == NULL && app->container_type == MU_CONTAINER_DOCKER;
 }
 
-/* Like plug_needs_engine(), for the container that the app's tasks get. */
-static inline bool plug_app_needs_engine(const struct mu_app *app,
-                                         struct mu_buf *out_setting)
+/* Like plug_container_needs(), for the container that the app's tasks get. */
+static inline uint32_t plug_app_needs(const struct mu_app *app,
+                                      struct mu_buf *out_setting)
 {
     /* It borrows from the app. */
     struct mu_container_info container = {.type = MU_CONTAINER_DOCKER,
+                                          .privileged = app->privileged,
                                           .parameters = app->parameters,
                                           .volumes = app->volumes};
     if (app->network_mode == MU_APP_NET_CONTAINER && app->network_names.count > 0) {
         container.network = MU_NETWORK_USER;
         container.network_name = app->network_names.v[0];
+    } else if (app->network_mode == MU_APP_NET_BRIDGE) {
+        container.network = MU_NETWORK_BRIDGE;
     }
-    return plug_needs_engine(&container, out_setting);
+    uint32_t needs = plug_container_needs(&container, out_setting);
+    for (size_t i = 0; app->network_mode != MU_APP_NET_HOST && i < app->mapping_count;
+         i++) {
+        needs |= app->mappings[i].has_host_port ? MU_CONTAINERIZER_BRIDGE : 0u;
+    }
+    bool waits_for_client = mu_pairs_get(&app->labels, PLUG_LABEL_ATTACHED) != NULL;
+    return waits_for_client ? plug_needs_of_attached(needs) : needs;
+}
+
+static inline bool plug_app_needs_engine(const struct mu_app *app,
+                                         struct mu_buf *out_setting)
+{
+    return (plug_app_needs(app, out_setting) & PLUG_OF_ENGINE) != 0;
 }
 
 /* No registry has confirmed the image, so it may exist only in the engines. */

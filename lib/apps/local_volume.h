@@ -2,9 +2,7 @@
 #ifndef PLUG_LOCAL_VOLUME_H
 #define PLUG_LOCAL_VOLUME_H
 
-#include <dirent.h>
-#include <stdbool.h>
-#include <string.h>
+#include "containers/empty_directory.h"
 
 /* A view beside enum mu_query_type. Its rows are the directories (const char *) of this
  * agent's volumes whose id is the key. */
@@ -17,19 +15,5 @@ enum { PLUG_Q_LOCAL_VOLUME = 46 };
 #define PLUG_LABEL_REFILLS "MUSTER_REFILLS_VOLUMES"
 /* Marks the task that checks a trial restore. Its name is like that of an instance. */
 #define PLUG_LABEL_TRIAL "MUSTER_TRIAL_RESTORE"
-
-static inline bool plug_is_empty_directory(const char *path)
-{
-    DIR *d = opendir(path);
-    bool is_empty = d != NULL;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
-    for (const struct dirent *e; is_empty && (e = readdir(d)) != NULL;) {
-        is_empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
-    }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
-    return is_empty;
-}
 
 #endif

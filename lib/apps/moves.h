@@ -9,8 +9,8 @@
 
 #include <muster/kind/api.h>
 
-/* For a task with this label, a containerizer's prepare() gets no image. It goes as far
- * towards a launch as it can without starting a process, and leaves no container. */
+/* For a task with this label, the agent calls the containerizer's rehearse() in place of
+ * prepare(). */
 #define PLUG_LABEL_REHEARSAL "MUSTER_REHEARSAL"
 
 static inline bool plug_is_rehearsal(const struct mu_task_info *task)

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include <muster/task.h>
+
 #define PLUG_STORED_VARIABLES "/_variables/"
 #define PLUG_DEPLOYED_VARIABLES "/_deployed/"
 #define PLUG_REGISTRY_CREDENTIALS "/_registries/"
@@ -92,6 +94,27 @@ static inline bool plug_reference_find(const char *text, struct plug_reference *
         }
     }
     return false;
+}
+
+/* Return the runtime's error of a launch, or a replacement if that error may quote a
+ * value. `args` still have their references. If the image has no entrypoint, a runtime
+ * takes a first argument such as --password=VALUE for the executable, and quotes it. */
+static inline const char *plug_hide_variables(const struct mu_strings *args,
+                                              const char *error)
+{
+    struct plug_reference ref;
+    if (error == NULL || args->count == 0 || !plug_reference_find(args->v[0], &ref)) {
+        return error;
+    }
+    for (const char *at = error; *at != '\0'; at++) {
+        if (strncmp(at, args->v[0], (size_t)(ref.start - args->v[0])) == 0) {
+            return "the container cannot start, and the runtime's error may quote a "
+                   "stored "
+                   "variable. If the image has no entrypoint, begin 'command' with the "
+                   "executable";
+        }
+    }
+    return error;
 }
 
 /* Credentials expire, so every pull gets the current value of such a secret, whichever

@@ -161,7 +161,7 @@ static void take_dns_words(const json_t *dns, const char *key, struct mu_strings
 bool plug_dns_find(const char *flag,
                    enum plug_dns_mode mode,
                    const char *network,
-                   struct plug_dns *out)
+                   struct mu_dns *out)
 {
     json_t *root = flag != NULL ? json_loads(flag, 0, NULL) : NULL;
     const json_t *list = json_object_get(root, dns_modes[mode].list);
@@ -170,7 +170,7 @@ bool plug_dns_find(const char *flag,
     if (entry != NULL) {
         const json_t *dns = json_object_get(entry, "dns");
         const char *domain = json_string_value(json_object_get(dns, "domain"));
-        *out = (struct plug_dns){0};
+        *out = (struct mu_dns){0};
         take_dns_words(dns, "nameservers", &out->nameservers);
         take_dns_words(dns, "search", &out->search);
         take_dns_words(dns, "options", &out->options);
@@ -182,11 +182,4 @@ bool plug_dns_find(const char *flag,
     }
     json_decref(root);
     return entry != NULL;
-}
-
-void plug_dns_release(struct plug_dns *dns)
-{
-    mu_strings_release(&dns->nameservers);
-    mu_strings_release(&dns->search);
-    mu_strings_release(&dns->options);
 }

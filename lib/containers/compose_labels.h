@@ -13,5 +13,9 @@
 #define PLUG_LABEL_FIRST_ID "MUSTER_COMPOSE_FIRST_ID"
 /* The ID of an image that has no digest. See images/ids.h. */
 #define PLUG_LABEL_IMAGE_ID "MUSTER_COMPOSE_IMAGE_ID"
+/* A task of another type gets Docker's seccomp profile and capabilities, no_new_privs,
+ * and an IPC namespace, unless its linux_info.h says otherwise. This is a label, so that
+ * it also passes Mesos' API and the masters and agents of 0.6.0. */
+#define PLUG_LABEL_CONFINED "MUSTER_CONFINED"
 
 #endif

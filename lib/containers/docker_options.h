@@ -31,8 +31,8 @@
 #define PLUG_OPTIONS_IGNORED                                                             \
     " interactive i rm detach d sig-proxy attach a detach-keys disable-content-trust"    \
     " name restart "
-/* Muster's own parameters, since 0.4.0: see containers/partners.h, and settings/hooks.h
- * of the containerizer. */
+/* Muster's own parameters, since 0.4.0: see containers/partners.h, and docker/conduct.c.
+ */
 #define PLUG_OPTIONS_OWN                                                                 \
     " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-privileged"          \
     " hook-kill-after join-network join-pid join-ipc share-network share-pid share-ipc"  \

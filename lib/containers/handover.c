@@ -12,6 +12,7 @@
 #include "kit/files.h"
 #include "nest.h"
 #include "private_dirs.h"
+#include "subpaths.h"
 
 enum {
     /* Each level of the walk holds a descriptor. */
@@ -294,6 +295,8 @@ int plug_hand_over(const struct mu_task_info *task,
     plug_close(fd);
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         struct mu_volume v = task->container.volumes.v[i];
+        mu_auto_free char *source = plug_volume_source(task, i);
+        v.host_path = source;
         /* A volume without a host path is the sandbox's directory of the same name. */
         if (v.host_path == NULL || v.host_path[0] == '\0') {
             v.host_path = v.container_path + strspn(v.container_path, "/");

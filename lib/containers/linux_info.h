@@ -24,10 +24,6 @@
 #define PLUG_SHARE_PID "share_pid_namespace" /* "true" or "false" */
 /* The last parameter of a task whose capabilities or profile need not be enforced. */
 #define PLUG_MAY_RUN_UNCONFINED "may_run_unconfined"
-/* The task gets Docker's seccomp profile and capabilities, no_new_privs, and an IPC
- * namespace, unless the keys above say otherwise. This is a label, so that it also passes
- * Mesos' API and the masters and agents of 0.6.0. */
-#define PLUG_LABEL_CONFINED "MUSTER_CONFINED"
 
 /* Append the settings of a pod's container to *out. If `container` is NULL, append those
  * of the pod or the app itself. */

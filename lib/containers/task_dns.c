@@ -91,9 +91,9 @@ size_t plug_task_dns_merge(const char *server,
                            const char *search,
                            const char *host_conf,
                            const char *hostname,
-                           struct plug_dns *out)
+                           struct mu_dns *out)
 {
-    *out = (struct plug_dns){0};
+    *out = (struct mu_dns){0};
     /* The host's servers are no fallback, because they deny the names of services. musl
      * asks all servers at once and believes the first denial. glibc would ask them while
      * our server restarts, and a denial is final, whereas silence makes it ask again. */
@@ -121,7 +121,7 @@ size_t plug_task_dns_merge(const char *server,
     return shorten_search(&out->search, own_count);
 }
 
-size_t plug_task_dns(const char *server, const char *search, struct plug_dns *out)
+size_t plug_task_dns(const char *server, const char *search, struct mu_dns *out)
 {
     char hostname[HOST_NAME_MAX + 1] = "";
     char *conf = plug_alloc(HOST_CONF_MAX);

@@ -53,4 +53,19 @@ MU_NODISCARD int plug_user_is_host_name(const char *text, struct mu_error *err);
 /* Get the home directory of the agent's own user. "" if there is none. */
 void plug_user_own_home(char out[static PLUG_HOME_MAX]);
 
+/* Return 1 if a container of the type DOCKER runs as the user of its task, and 0 if the
+ * user of its description or the image decides. A name of this host has no effect, as in
+ * Mesos. Definitions rely on that: their images start as root, although they or their
+ * framework name a user. Both users may be NULL. */
+MU_NODISCARD static inline int
+plug_user_applies(const char *of_task, const char *described, struct mu_error *err)
+{
+    if ((described != NULL && described[0] != '\0') || of_task == NULL ||
+        of_task[0] == '\0') {
+        return 0;
+    }
+    int is_of_host = plug_user_is_host_name(of_task, err);
+    return is_of_host < 0 ? is_of_host : is_of_host == 0;
+}
+
 #endif

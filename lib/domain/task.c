@@ -159,6 +159,7 @@ static void release_members(struct mu_task_info *own)
     free(own->wire);
     mu_external_volumes_release(&own->externals);
     mu_strings_release(&own->own_volumes);
+    mu_pairs_release(&own->subpaths);
     mu_strings_release(&own->shared_volumes);
     free(own->name_server);
     free(own->search_domains);

@@ -63,6 +63,7 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src)
     t->wire_len = src->wire_len;
     mu_external_volumes_copy(&t->externals, &src->externals);
     mu_strings_copy(&t->own_volumes, &src->own_volumes);
+    mu_pairs_copy(&t->subpaths, &src->subpaths);
     mu_strings_copy(&t->shared_volumes, &src->shared_volumes);
     t->name_server = mu_xstrdup(src->name_server);
     t->search_domains = mu_xstrdup(src->search_domains);

@@ -23,8 +23,7 @@
 
 /* If you add a member to struct mu_task_info, compare it in is_similar() or make it a
  * part. The members that exist only in a launch never leave the agent. */
-_Static_assert(offsetof(struct mu_task_info, borrowed_volumes) +
-                       sizeof(struct mu_pairs) ==
+_Static_assert(offsetof(struct mu_task_info, subpaths) + sizeof(struct mu_pairs) ==
                    sizeof(struct mu_task_info),
                "task_patch.c does not know the last member of struct mu_task_info");
 

@@ -1,67 +1,13 @@
-/* The interface "container_entrance" of the Docker containerizer: what `muster compose
- * exec`, `run` and `cp` need beyond the plugin ABI. The caller has checked the rights.
- * Loop thread only. */
+/* What the CLI, the masters and the agents agree on for `muster compose exec`, `run` and
+ * `cp`. Pure. */
 #ifndef PLUG_ENTRANCE_H
 #define PLUG_ENTRANCE_H
 
 #include <stdio.h>
 
 #include <muster/http.h>
-#include <muster/kind/containerizer.h>
 
 #include "base/hash.h" /* NOLINT(include): the users of the lock link it */
-
-#define PLUG_ENTRANCE_INTERFACE "container_entrance"
-
-/* As exec_write and the calls behind it in struct mu_containerizer_ops. */
-struct plug_entered_calls {
-    int (*write)(void *handle, const void *data, size_t len);
-    void (*kill)(void *handle);
-    void (*pause)(void *handle, bool is_paused);
-    void (*resize)(void *handle, uint16_t rows, uint16_t columns);
-};
-
-struct plug_entered { /* valid until ended() */
-    const struct plug_entered_calls *calls;
-    void *handle;
-};
-
-struct plug_entry {
-    const char *container_id;
-    const struct mu_exec_spec *spec;
-    const char *user, *workdir; /* "": those of the container */
-    bool detaches;   /* for exec: ended() follows the start, and the program goes on */
-    uint64_t key[2]; /* for attach */
-    const struct mu_exec_events *events;
-    void *arg;
-};
-
-struct plug_first_process {
-    int64_t pid;
-    char mark[128]; /* a part of its /proc/PID/cgroup, as long as it has that pid */
-};
-
-/* Each call returns MU_E_NOT_FOUND unless the container is in the right state. */
-struct plug_entrance_calls {
-    uint32_t struct_size;
-    /* Run a program in a running container. */
-    int (*exec)(void *instance,
-                const struct plug_entry *e,
-                struct plug_entered *out,
-                struct mu_error *err);
-    /* Connect to the command of a container with PLUG_LABEL_ATTACHED that has not
-     * started. Of `spec`, only the terminal's size counts. The status 0 says only that
-     * the output is over. kill() disconnects, and kills the command only if it has got a
-     * part of its input from a pipe. */
-    int (*attach)(void *instance,
-                  const struct plug_entry *e,
-                  struct plug_entered *out,
-                  struct mu_error *err);
-    int (*find_process)(void *instance,
-                        const char *container_id,
-                        struct plug_first_process *out,
-                        struct mu_error *err);
-};
 
 struct plug_lock {
     char s[17];

@@ -49,12 +49,4 @@ struct plug_disks_calls {
     void (*each)(void *instance, const char *agent_id, plug_disk_use_cb cb, void *arg);
 };
 
-/* The directories of the Docker engine, as far as they are known yet. */
-#define PLUG_ENGINE_DIRS_INTERFACE "engine_dirs"
-typedef void (*plug_engine_dir_cb)(void *arg, const char *dir);
-struct plug_engine_dirs_calls {
-    uint32_t struct_size;
-    void (*each)(void *instance, plug_engine_dir_cb cb, void *arg);
-};
-
 #endif

@@ -6,6 +6,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_engine.h"
+#include "containers/abilities.h"
 #include "containers/partners.h"
 #include "domain/reservation.h"
 #include "views/runtimes.h"
@@ -46,17 +47,24 @@ static bool needs_exec(const struct mu_app *app)
     return needs;
 }
 
-/* Name the feature of the app that the host's containerizer lacks, or return NULL. */
-static const char *find_missing_ability(const struct mu_app *app, uint32_t runtimes)
+/* The abilities that the app needs and the host's containerizer lacks, except `judged`.
+ */
+static uint32_t
+find_missing_abilities(const struct mu_app *app, uint32_t runtimes, uint32_t judged)
 {
-    uint32_t no_exec = plug_app_is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_EXEC
-                                               : MU_RUNTIME_OTHER_LACKS_EXEC;
-    uint32_t no_network = plug_app_is_docker(app) ? MU_RUNTIME_DOCKER_LACKS_NETWORK
-                                                  : MU_RUNTIME_OTHER_LACKS_NETWORK;
+    bool is_docker = plug_app_is_docker(app);
+    uint32_t no_exec =
+        is_docker ? MU_RUNTIME_DOCKER_LACKS_EXEC : MU_RUNTIME_OTHER_LACKS_EXEC;
+    uint32_t no_network =
+        is_docker ? MU_RUNTIME_DOCKER_LACKS_NETWORK : MU_RUNTIME_OTHER_LACKS_NETWORK;
     if ((runtimes & no_exec) != 0 && needs_exec(app)) {
-        return "COMMAND checks";
+        return MU_CONTAINERIZER_EXEC;
     }
-    return (runtimes & no_network) != 0 && app->is_private ? "the private network" : NULL;
+    if ((runtimes & no_network) != 0 && app->is_private) {
+        return MU_CONTAINERIZER_PRIVATE_NETWORK;
+    }
+    uint32_t lacks = plug_docker_lacks(runtimes) & PLUG_PLACING_ABILITIES & ~judged;
+    return is_docker && lacks != 0 ? lacks & plug_app_needs(app, NULL) : 0;
 }
 
 /* ---- the hosts with an engine ---- */
@@ -97,12 +105,19 @@ static bool meets_constraints(const struct match_request *in,
     return true;
 }
 
+static bool could_take(const struct match_request *in,
+                       const struct plug_engine_host_row *h)
+{
+    return can_have_volumes(in->app, h) && meets_constraints(in, h, 0) &&
+           find_missing_abilities(in->app, h->runtimes, 0) == 0;
+}
+
 void runtime_note_engine(void *engines, const void *row)
 {
     struct runtime_engines *e = engines;
     const struct plug_engine_host_row *h = row;
     const struct match_request in = {.app = e->app};
-    if (!can_have_volumes(e->app, h) || !meets_constraints(&in, h, 0)) {
+    if (!could_take(&in, h)) {
         return;
     }
     if (e->hostname != NULL && strcmp(e->hostname, h->hostname) == 0) {
@@ -126,7 +141,7 @@ static void on_engine_host(void *arg, const void *row)
     struct engine_search *s = arg;
     const struct plug_engine_host_row *h = row;
     const struct match_request *in = s->in;
-    if (s->is_found || !can_have_volumes(in->app, h) || !meets_constraints(in, h, 0)) {
+    if (s->is_found || !could_take(in, h)) {
         return;
     }
     (void)snprintf(s->host, sizeof(s->host), "%s", h->hostname);
@@ -224,11 +239,14 @@ bool runtime_bars(const struct match_request *in, struct match_result *out)
         describe_lack(in, lacks, out);
         return true;
     }
-    const char *missing = find_missing_ability(in->app, in->runtimes);
-    if (missing != NULL) {
+    /* native_bars() has more to say about the settings of an engine. */
+    uint32_t missing =
+        find_missing_abilities(in->app, in->runtimes, is_native ? PLUG_OF_ENGINE : 0);
+    if (missing != 0) {
+        const struct plug_ability_words words = plug_ability_words(missing);
         (void)snprintf(out->text, sizeof(out->text),
-                       "%s: the containerizer on %.60s lacks this ability", missing,
-                       in->place.host);
+                       "%s: the containerizer on %.60s lacks the ability '%s'",
+                       words.purpose, in->place.host, words.name);
         return true;
     }
     return is_native && native_bars(in, out);
@@ -242,6 +260,9 @@ enum { RETURNS_MS = 30 * 1000 };
 
 struct native_search {
     const struct runtime_cluster *c;
+    /* Not NULL: search instead for hosts that lack an ability which this app needs. */
+    const struct mu_app *needy;
+    uint32_t missing;
     char host[128];      /* a native host that was found; "": none */
     bool is_settled;     /* a native host has not just returned */
     bool has_other_home; /* on a host that is not known to be native */
@@ -251,7 +272,13 @@ static void note_native_agent(void *arg, const void *row)
 {
     struct native_search *x = arg;
     const struct mu_agent_row *a = row;
-    if ((a->runtimes & MU_RUNTIME_NATIVE) != 0) {
+    bool is_native = (a->runtimes & MU_RUNTIME_NATIVE) != 0;
+    if (x->needy != NULL) {
+        x->missing = find_missing_abilities(x->needy, a->runtimes,
+                                            is_native ? PLUG_OF_ENGINE : 0) &
+                     PLUG_PLACING_ABILITIES;
+    }
+    if (x->needy != NULL ? x->missing != 0 : is_native) {
         (void)snprintf(x->host, sizeof(x->host), "%s", a->hostname);
         x->is_settled = x->is_settled || x->c->wall_ms - a->reregistered_ms >= RETURNS_MS;
     }
@@ -270,7 +297,7 @@ static void note_home(void *arg, const void *row)
 /* Are all volumes of this app on native hosts? Then x->host is one of them. */
 static bool has_native_volumes(struct native_search *x, const char *app_id)
 {
-    *x = (struct native_search){.c = x->c};
+    *x = (struct native_search){.c = x->c, .needy = x->needy};
     return x->c->query(x->c->arg, MU_Q_HOMES, app_id, note_home, x) > 0 &&
            !x->has_other_home;
 }
@@ -300,13 +327,38 @@ static bool has_only_native_hosts(const struct runtime_cluster *c,
            x.is_settled;
 }
 
+/* The instance would stop, and could start nowhere else. */
+static bool has_volumes_on_lacking_host(const struct runtime_cluster *c,
+                                        const struct mu_app *app,
+                                        const char *like,
+                                        struct mu_buf *out_why)
+{
+    struct native_search x = {.c = c, .needy = app};
+    bool has = needs_native_volumes(&x, app, like);
+    if (has && out_why != NULL) {
+        const struct plug_ability_words words = plug_ability_words(x.missing);
+        (void)mu_buf_printf(
+            out_why,
+            "its volume is on %s, whose containerizer lacks the ability '%s' "
+            "for %s. Remove the setting, or first move the volume.",
+            x.host, words.name, words.purpose);
+    }
+    return has;
+}
+
 bool runtime_has_no_host(const struct runtime_cluster *c,
                          const struct mu_app *app,
                          const char *like,
                          struct mu_buf *out_why)
 {
     MU_AUTO_BUF(setting, 4096);
-    if (!plug_app_is_docker(app) || !plug_app_needs_engine(app, &setting)) {
+    if (!plug_app_is_docker(app)) {
+        return false;
+    }
+    if (has_volumes_on_lacking_host(c, app, like, out_why)) {
+        return true;
+    }
+    if (!plug_app_needs_engine(app, &setting)) {
         return false;
     }
     struct native_search x = {.c = c};
@@ -333,8 +385,8 @@ void runtime_put_key(const struct mu_app *app, struct mu_buf *out)
                         needs_exec(app) ? " exec" : "");
     if (plug_app_is_docker(app)) {
         (void)mu_buf_puts(out, " (");
-        (void)plug_app_needs_engine(app, out);
-        (void)mu_buf_printf(out, ") %s",
+        uint32_t needs = plug_app_needs(app, out);
+        (void)mu_buf_printf(out, ") %x %s", (unsigned)needs,
                             plug_has_unconfirmed_image(app) ? app->image : "");
     }
 }

@@ -31,9 +31,10 @@ struct runtime_cluster {
     int64_t wall_ms;
 };
 /* Return true if the definition needs an engine, and no host of the cluster, present or
- * away, could ever run it. Then append the setting, the reason and a remedy to out_why,
- * which may be NULL. In doubt the result is false, as in a cluster without agents.
- * `like` is NULL, or another app whose volumes the tasks get. */
+ * away, could ever run it, or if the host of its volumes lacks an ability. Then append
+ * the setting, the reason and a remedy to out_why, which may be NULL. In doubt the result
+ * is false, as in a cluster without agents. `like` is NULL, or another app whose volumes
+ * the tasks get. */
 bool runtime_has_no_host(const struct runtime_cluster *c,
                          const struct mu_app *app,
                          const char *like,

@@ -103,7 +103,7 @@ static void feed_credentials(const char *data, size_t len)
 static void feed_params(char *text)
 {
     struct mu_pairs pairs = {0};
-    struct dkr_fields fields = {0};
+    struct mu_engine_fields fields = {0};
     char *json = NULL;
     char *rest = text;
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
@@ -111,11 +111,11 @@ static void feed_params(char *text)
         char *key = strsep(&value, "=");
         mu_pairs_add(&pairs, key, value);
     }
-    struct dkr_description d = {0};
+    struct mu_container_description d = {0};
     struct dkr_params_target target = {
         .description = &d, .network = "n", .api_version = 141};
     if (dkr_params_apply(&pairs, &target, NULL) == 0) {
-        dkr_spec_encode(&d, NULL, target.api_version, &fields);
+        dkr_spec_encode(&d, target.api_version, &fields);
         if (dkr_encode_create(&fields, &json, NULL) == 0) {
             free(json);
         }

@@ -28,10 +28,10 @@ KIT_HEADERS = PLAIN_HEADERS | {f"lib/base/{name}.h" for name in "check hash heap
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
 # These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
 # and a view. older/words.h, rollback/protection.h, applying/manual.h and applying/old_passwords.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
-PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/engine_only.h",
+PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/docker/needs.h",
                      "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
                      "lib/apps/port_check.h", "lib/apps/app_confinement.h", "lib/apps/drained_host.h",
-                     "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
+                     "lib/containers/abilities.h", "lib/containers/nest.h", "lib/containers/output_times.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
                      "lib/apps/compose_service.h", "lib/apps/mounts/mounts.h", "lib/apps/mounts/new_files.h", "lib/apps/mounts/writes.h", "lib/apps/applying/owners.h",
                      "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",

@@ -38,6 +38,7 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "containers/abilities.h"
 #include "domain/resource_forms.h"
 #include "flags/defaults.h"
 #include "link/fixed_masters.h"
@@ -478,7 +479,7 @@ static void limit(struct agent_driver *r, const struct agent_effect *fx)
 static void on_destroyed(void *arg, int status, const char *text)
 {
     struct question *q = arg;
-    secrets_remove(q->run->work_dir, q->id.s);
+    launches_clean_up(q->run->work_dir, q->id.s);
     struct agent_event ev = {.type = AGENT_EV_DESTROYED,
                              .container_id = &q->id,
                              .status = status,
@@ -644,6 +645,21 @@ int agent_driver_exec(struct agent_driver *r,
     int rc =
         exec_calls_begin(&r->execs, place.by, &place.id, spec, events, arg, out, err);
     return rc < 0 ? mu_wrap(err, rc, "task '%s'", task_id) : 0;
+}
+
+bool agent_driver_containerizer_at(void *driver,
+                                   size_t index,
+                                   struct plug_containerizer *out)
+{
+    const struct agent_driver *r = driver;
+    if (index >= r->cfg.containerizer_count) {
+        return false;
+    }
+    const struct agent_containerizer *c = &r->containerizers[index];
+    *out = (struct plug_containerizer){c->name, c->ops, c->instance,
+                                       plug_abilities_of(c->ops, c->instance),
+                                       (c->traits & MU_TRAIT_DOCKER_FALLBACK) != 0};
+    return true;
 }
 
 void agent_driver_end_programs(struct agent_driver *r)

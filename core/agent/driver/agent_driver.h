@@ -9,6 +9,7 @@
 
 #include "agent/driver/agent_containerizer.h"
 #include "agent/machine/agent.h"
+#include "interfaces/containerizers.h"
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume driver has
@@ -86,5 +87,9 @@ void agent_driver_end_programs(struct agent_driver *r);
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 void agent_driver_metrics(struct agent_driver *r, mu_metric_cb cb, void *arg);
+/* `at` of interfaces/containerizers.h. */
+bool agent_driver_containerizer_at(void *driver,
+                                   size_t index,
+                                   struct plug_containerizer *out);
 
 #endif

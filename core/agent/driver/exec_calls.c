@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "containers/abilities.h"
 
 /* The usual size of a terminal, for clients that specify no size. */
 #define DEFAULT_ROWS 24
@@ -21,7 +22,7 @@ struct mu_exec_call {
     struct mu_exec *exec;
     const struct mu_exec_events *events; /* NULL: the owner has received its last event */
     void *arg;
-    bool has_terminal;
+    bool has_terminal, is_detached;
     /* For terminals: the owner has ended the input. */
     bool has_input_end;
     bool must_type_end; /* Ctrl-D is not sent yet, because the buffer was full */
@@ -97,6 +98,13 @@ static int check(const struct exec_calls *calls,
                        "containerizer %s cannot run programs in its containers",
                        by->name);
     }
+    if ((spec->user != NULL || spec->workdir != NULL || spec->detaches) &&
+        (plug_abilities_of(by->ops, by->instance) & MU_CONTAINERIZER_EXEC_OPTIONS) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "containerizer %s lacks the ability 'exec_options', for another "
+                       "user, another directory or a detached program",
+                       by->name);
+    }
     if (!spec->has_terminal) {
         return 0;
     }
@@ -105,7 +113,9 @@ static int check(const struct exec_calls *calls,
     }
     if (by->ops->exec_resize == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
-                       "containerizer %s cannot give a program a terminal", by->name);
+                       "containerizer %s cannot give a program a terminal. Ask for none, "
+                       "as 'compose exec -T' does",
+                       by->name);
     }
     return 0;
 }
@@ -144,7 +154,14 @@ int exec_calls_begin(struct exec_calls *calls,
                      struct mu_exec_call **out,
                      struct mu_error *err)
 {
-    struct mu_exec_spec spec = *wanted;
+    struct mu_exec_spec spec = {0};
+    memcpy(&spec, wanted,
+           MU_HAS(struct mu_exec_spec, wanted, detaches)
+               ? sizeof(spec)
+               : offsetof(struct mu_exec_spec, user));
+    spec.struct_size = sizeof(spec);
+    spec.has_stdin = spec.has_stdin && !spec.detaches;
+    spec.has_terminal = spec.has_terminal && !spec.detaches;
     int rc = check(calls, by, &spec, err);
     if (rc < 0) {
         return rc;
@@ -155,7 +172,8 @@ int exec_calls_begin(struct exec_calls *calls,
                                .ops = by->ops,
                                .events = events,
                                .arg = arg,
-                               .has_terminal = spec.has_terminal};
+                               .has_terminal = spec.has_terminal,
+                               .is_detached = spec.detaches};
     rc = run(x, by, id, &spec, err);
     if (rc < 0) {
         free(x);
@@ -181,7 +199,7 @@ void exec_calls_stop(struct exec_calls *calls)
         x->events = NULL;
         /* The kill also resumes a paused output. Otherwise, the containerizer would wait
          * for an owner that no longer exists. */
-        x->ops->exec_kill(x->exec);
+        exec_call_kill(x);
         events->ended(x->arg, &how);
     }
 }
@@ -190,7 +208,7 @@ void exec_calls_stop(struct exec_calls *calls)
 
 int exec_call_write(struct mu_exec_call *x, const void *data, size_t len)
 {
-    if (x->has_input_end) {
+    if (x->has_input_end || x->is_detached) {
         return -EPIPE;
     }
     if (len == 0 && x->has_terminal) {
@@ -208,12 +226,16 @@ int exec_call_write(struct mu_exec_call *x, const void *data, size_t len)
 
 void exec_call_kill(struct mu_exec_call *x)
 {
-    x->ops->exec_kill(x->exec);
+    if (!x->is_detached) {
+        x->ops->exec_kill(x->exec);
+    }
 }
 
 void exec_call_pause(struct mu_exec_call *x, bool is_paused)
 {
-    x->ops->exec_pause(x->exec, is_paused);
+    if (!x->is_detached) {
+        x->ops->exec_pause(x->exec, is_paused);
+    }
 }
 
 void exec_call_resize(struct mu_exec_call *x, uint16_t rows, uint16_t columns)

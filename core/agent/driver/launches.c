@@ -1,20 +1,26 @@
 /* See launches.h. */
 #include "agent/driver/launches.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "agent/driver/attach/mount_points.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/mounts/paths.h"
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/secrets.h"
+#include "agent/driver/variables.h"
 #include "apps/app_borrows.h"
 #include "apps/applying/sent_record.h"
+#include "apps/moves.h"
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "base/map.h"
-#include "containers/volume_parts.h"
+#include "containers/abilities.h"
+#include "containers/subpaths.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
 #include "interfaces/folders.h"
@@ -40,12 +46,13 @@ struct launch {
     struct mu_container_id id;
     const struct mu_task_info *task;
     struct mu_task_info *copy; /* the same as `task`, if the launch changes it */
+    const struct mu_task_info *original;
     char *sandbox;
     struct mu_pairs env;
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
     void *unpacking;        /* the request to `images`, which follows */
-    bool has_values_on_disk, is_accepted, has_project_files;
+    bool has_values_on_disk, is_accepted, has_project_files, needs_pins;
     mu_resolved_cb prepared; /* NULL: the container is launched */
     bool asks_for_digest;
     const char *digest; /* borrowed from the containerizer's callback */
@@ -104,12 +111,38 @@ static struct secret_places places_of(const struct launch *one)
                                   &one->task->secret_versions};
 }
 
+void launches_clean_up(const char *work_dir, const char *container)
+{
+    mount_paths_unpin(work_dir, container); /* first: a pin can lead into the files */
+    secrets_remove(work_dir, container);
+}
+
+void launches_sweep(const char *work_dir, const struct mu_map *kept)
+{
+    mu_auto_free char *pins = plug_pins_directory(work_dir, "");
+    mu_auto_free char *files = mu_xasprintf(TASK_FILES, work_dir);
+    const char *const places[] = {pins, files};
+    for (size_t i = 0; i < MU_COUNT_OF(places); i++) {
+        DIR *d = opendir(places[i]);
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads d */
+        for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+            if (e->d_name[0] != '.' && mu_map_get(kept, e->d_name) == NULL) {
+                launches_clean_up(work_dir, e->d_name);
+            }
+        }
+        if (d != NULL) {
+            (void)closedir(d);
+        }
+    }
+}
+
 static void launch_free(struct launch *one)
 {
     if (one->images != NULL && !one->of->has_lost_plugins) {
         one->images->release(one->images_instance, one->task->container.image);
     }
     mu_task_info_unref(one->task);
+    mu_task_info_unref(one->original);
     mu_pairs_release(&one->env);
     mu_pairs_release(&one->values);
     free(one->sandbox);
@@ -122,6 +155,10 @@ static void on_launched(void *arg,
                         const struct mu_container_status *container)
 {
     struct launch *one = arg;
+    if (status < 0 && one->is_accepted &&
+        (one->prepared == NULL || plug_is_rehearsal(one->task))) {
+        text = plug_hide_variables(&one->original->command.args, text);
+    }
     /* The engine knows only that its pull has failed. */
     const char *cause =
         status < 0 && one->images != NULL && !one->of->has_lost_plugins
@@ -137,9 +174,8 @@ static void on_launched(void *arg,
     /* A containerizer that stops reports an error, although the container may still
      * start. The next agent finds out, and removes the files if it has not. */
     bool may_run = one->of->has_lost_plugins && one->is_accepted;
-    if (((status < 0 && !may_run) || one->prepared != NULL) &&
-        one->task->files.count + one->task->secret_versions.count > 0) {
-        secrets_remove(one->of->work_dir, one->id.s);
+    if (((status < 0 && !may_run) || one->prepared != NULL) && one->copy != NULL) {
+        launches_clean_up(one->of->work_dir, one->id.s);
     }
     if (one->prepared != NULL) {
         one->prepared(one->prepared_arg, status, text, one->digest);
@@ -176,18 +212,22 @@ static void hand_over(struct launch *one)
         const struct secret_places at = places_of(one);
         one->status = secrets_add(&at, &one->task->secret_env, &one->env, &one->err);
     }
+    if (one->status == 0 && one->copy != NULL) {
+        one->status = variables_fill(one->copy, &one->env, &one->err);
+    }
     if (one->status == 0 && one->asks_for_digest) {
         one->status =
             one->by->ops->resolve(one->by->instance, &spec, on_digest, one, &one->err);
     } else if (one->status == 0 && one->prepared != NULL) {
-        one->status = one->by->ops->prepare(one->by->instance, &spec, on_image_prepared,
-                                            one, &one->err);
+        const struct mu_containerizer_ops *ops = one->by->ops;
+        one->status = (plug_is_rehearsal(one->task) ? ops->rehearse : ops->prepare)(
+            one->by->instance, &spec, on_image_prepared, one, &one->err);
     } else if (one->status == 0) {
         const struct mu_containerizer_ops *ops = one->by->ops;
         TURN_CALL(ops->launch, one->status = ops->launch(one->by->instance, &spec,
                                                          on_launched, one, &one->err));
-        one->is_accepted = one->status == 0;
     }
+    one->is_accepted = one->status == 0;
     /* The plugin calls on_launched() only if it has accepted the call. */
     if (one->status < 0) {
         (void)l->host->timer_start(l->host, 0, on_failed, one);
@@ -214,16 +254,15 @@ static void work_resolve(void *arg)
     int rc = secrets_provide(&at, &one->values, one->sandbox, t, &one->err);
     one->has_values_on_disk = rc == SECRETS_ON_DISK;
     one->status = rc < 0 ? rc : mount_paths_resolve(t, one->sandbox, &one->err);
+    if (one->status == 0 && one->needs_pins) {
+        one->status = mount_paths_pin(t, l->work_dir, one->id.s, &one->err);
+    }
     list_volumes(l, &t->resources, t);
     if (t->group.s[0] != '\0' && t->executor != NULL) {
         list_volumes(l, &t->executor->resources, t);
     }
     for (size_t i = 0; i < t->own_volumes.count; i++) {
-        plug_part_unmark(t->own_volumes.v[i]); /* to match the sources of the mounts */
         plug_sent_put_aside(t->own_volumes.v[i]);
-    }
-    for (size_t i = 0; i < t->shared_volumes.count; i++) {
-        plug_part_unmark(t->shared_volumes.v[i]);
     }
 }
 
@@ -378,7 +417,15 @@ static void begin_launch(struct launches *l,
     one->prepared_arg = arg;
     mu_pairs_copy(&one->env, what->env);
     bool has_mounts = what->task->container.volumes.count + what->task->files.count > 0;
-    one->copy = has_mounts || must_ask ? task_info_copy(what->task) : NULL;
+    bool has_variables = what->task->container.type == MU_CONTAINER_DOCKER;
+    one->copy =
+        has_mounts || must_ask || has_variables ? task_info_copy(what->task) : NULL;
+    one->original = mu_task_info_ref(what->task);
+    /* Only root can mount. mu_container_describe() refuses a subpath without a pin. */
+    one->needs_pins =
+        by != NULL && geteuid() == 0 &&
+        (prepared == NULL || plug_is_rehearsal(what->task)) &&
+        (plug_abilities_of(by->ops, by->instance) & MU_CONTAINERIZER_OPENS_SUBPATHS) == 0;
     one->task = one->copy != NULL ? one->copy : mu_task_info_ref(what->task);
     if (l->traffic != NULL && prepared == NULL) {
         add_name_server(l->traffic, one);

@@ -13,6 +13,7 @@
 #include "agent/driver/agent_containerizer.h"
 #include "agent/driver/agent_driver.h"
 #include "agent/machine/agent.h"
+#include "base/map.h"
 #include "domain/message.h"
 
 struct launches;
@@ -86,5 +87,10 @@ void task_defaults_apply(const struct agent_driver_config *cfg,
                          const char *work_dir,
                          const struct mu_resources *reserved,
                          const struct mu_msg *msg);
+
+/* Remove the pins, secrets and files of one container, or of all containers that `kept`
+ * does not name. Both block. */
+void launches_clean_up(const char *work_dir, const char *container);
+void launches_sweep(const char *work_dir, const struct mu_map *kept);
 
 #endif

@@ -10,11 +10,14 @@
 
 #include <muster/kind/containerizer.h>
 
+#include "agent/driver/launches.h"
 #include "agent/driver/leftovers.h"
 #include "agent/driver/migration/modes.h"
 #include "agent/driver/secrets.h"
+#include "agent/driver/variables.h"
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "domain/task.h"
 
 #define NAMES_MAX 3u /* in an error. The log has a line for each task */
 
@@ -25,7 +28,8 @@
 struct takeover { /* zeroed: empty */
     struct mu_container_known *v;
     size_t count, cap;
-    MU_VEC(struct mu_pairs *) envs; /* the environments with secrets */
+    MU_VEC(struct mu_pairs *) envs;      /* the environments with secrets */
+    MU_VEC(struct mu_task_info *) tasks; /* one for each of them */
 };
 
 /* Add a container. k is copied, but the data that it points to must stay valid. If a
@@ -42,16 +46,20 @@ static void takeover_add(struct takeover *t,
         struct mu_error err;
         mu_pairs_copy(env, k->spec.env);
         MU_VEC_PUSH(&t->envs, env);
+        struct mu_task_info *copy = task_info_copy(task);
+        MU_VEC_PUSH(&t->tasks, copy);
         const struct mu_host *host = cfg->host;
         const struct secret_places at = {cfg->secrets_dir, cfg->work_dir, k->spec.id.s,
                                          &task->secret_versions};
-        if (secrets_add(&at, &task->secret_env, env, &err) < 0) {
+        if (secrets_add(&at, &task->secret_env, env, &err) < 0 ||
+            variables_fill(copy, env, &err) < 0) {
             /* The task keeps running. Only programs that are started in its container
              * later lack the secret. */
             host->log(host, MU_WARN, "a running task's secret cannot be read",
                       "task=%s error=%s", task->id.s, err.text);
         }
         known.spec.env = env;
+        known.spec.task = copy;
     }
     MU_VEC_PUSH(t, known);
 }
@@ -61,8 +69,10 @@ static void takeover_release(struct takeover *t)
     for (size_t i = 0; i < t->envs.count; i++) {
         mu_pairs_release(t->envs.v[i]);
         free(t->envs.v[i]);
+        mu_task_info_unref(t->tasks.v[i]);
     }
     free(t->envs.v);
+    free(t->tasks.v);
     free(t->v);
     *t = (struct takeover){0};
 }
@@ -239,7 +249,7 @@ void recovery_start(struct recovery *r)
     r->waiting = r->cfg.count + 1;
     struct mu_map known = {0};
     (void)agent_known(r->cfg.machine, on_id, &known);
-    secrets_sweep(r->cfg.work_dir, &known);
+    launches_sweep(r->cfg.work_dir, &known);
     mu_map_release(&known);
     modes_close_old(r->cfg.host, r->cfg.machine, r->cfg.work_dir);
     for (size_t i = 0; i < r->cfg.count; i++) {

@@ -3,6 +3,7 @@
 
 #include <muster/plugin.h>
 
+#include "containers/abilities.h"
 #include "domain/message.h"
 #include "domain/task.h"
 
@@ -55,16 +56,16 @@ static uint32_t kinds_of(const struct agent_containerizer *c)
     return c->has_engine ? kinds : kinds & ~(uint32_t)MU_RUNS_DOCKER;
 }
 
-/* Return those of the two given bits whose ability c lacks. c may be NULL. */
-static uint32_t
-missing_in(const struct agent_containerizer *c, uint32_t no_exec, uint32_t no_network)
+/* The abilities that c lacks. c may be NULL. */
+static uint32_t lacks_of(const struct agent_containerizer *c)
 {
-    if (c == NULL || c->ops->abilities == NULL) {
-        return 0;
-    }
-    uint32_t has = c->ops->abilities(c->instance);
-    return ((has & MU_CONTAINERIZER_EXEC) == 0 ? no_exec : 0u) |
-           ((has & MU_CONTAINERIZER_PRIVATE_NETWORK) == 0 ? no_network : 0u);
+    return c != NULL ? ~plug_abilities_of(c->ops, c->instance) : 0;
+}
+
+static uint32_t missing_in(uint32_t lacks, uint32_t no_exec, uint32_t no_network)
+{
+    return ((lacks & MU_CONTAINERIZER_EXEC) != 0 ? no_exec : 0u) |
+           ((lacks & MU_CONTAINERIZER_PRIVATE_NETWORK) != 0 ? no_network : 0u);
 }
 
 struct runtimes_report runtimes_report(const struct agent_containerizer *list,
@@ -88,10 +89,11 @@ struct runtimes_report runtimes_report(const struct agent_containerizer *list,
             runtimes |= MU_RUNTIME_NATIVE | (c->is_equal ? MU_RUNTIME_EQUAL : 0u);
         }
     }
-    runtimes |= missing_in(for_docker, MU_RUNTIME_DOCKER_LACKS_EXEC,
+    runtimes |= missing_in(lacks_of(for_docker), MU_RUNTIME_DOCKER_LACKS_EXEC,
                            MU_RUNTIME_DOCKER_LACKS_NETWORK) |
-                missing_in(for_others, MU_RUNTIME_OTHER_LACKS_EXEC,
+                missing_in(lacks_of(for_others), MU_RUNTIME_OTHER_LACKS_EXEC,
                            MU_RUNTIME_OTHER_LACKS_NETWORK);
+    runtimes |= (lacks_of(for_docker) & PLUG_PLACING_ABILITIES) << MU_RUNTIME_LACKS_SHIFT;
     uint32_t lacks = ((all & MU_RUNS_COMMANDS) == 0 ? MU_LACKS_COMMANDS : 0u) |
                      ((all & MU_RUNS_IMAGES) == 0 ? MU_LACKS_IMAGES : 0u) |
                      ((all & MU_RUNS_DOCKER) == 0 ? MU_LACKS_DOCKER : 0u);

@@ -1,7 +1,6 @@
 /* See secrets.h. */
 #include "agent/driver/secrets.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -375,22 +374,7 @@ void secrets_remove(const char *work_dir, const char *container)
     /* Most containers have no mount. The removal of the directory also removes the mount
      * from the namespaces of other containers, which frees its memory. */
     (void)umount2(own, MNT_DETACH | UMOUNT_NOFOLLOW);
-    /* After a failure, secrets_sweep() tries again when the agent restarts. */
+    /* After a failure, launches_sweep() tries again when the agent restarts. */
     int rc = remove_tree(own, &never, NULL);
     (void)rc;
-}
-
-void secrets_sweep(const char *work_dir, const struct mu_map *kept)
-{
-    mu_auto_free char *all = mu_xasprintf(TASK_FILES, work_dir);
-    DIR *d = opendir(all);
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads d */
-    for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
-        if (e->d_name[0] != '.' && mu_map_get(kept, e->d_name) == NULL) {
-            secrets_remove(work_dir, e->d_name);
-        }
-    }
-    if (d != NULL) {
-        (void)closedir(d);
-    }
 }

@@ -16,8 +16,6 @@
 #include <muster/error.h>
 #include <muster/task.h>
 
-#include "base/map.h"
-
 #define TASK_FILES "%s/task_files"
 #define SECRETS_VALUE_MAX (64u * 1024)
 #define SECRETS_FILE_MAX (1024u * 1024)
@@ -44,8 +42,7 @@ MU_NODISCARD int secrets_provide(const struct secret_places *at,
                                  const char *sandbox,
                                  struct mu_task_info *task,
                                  struct mu_error *err);
-/* Remove the copies of one container, or of all containers that `kept` does not name. */
+/* Remove the copies of one container. */
 void secrets_remove(const char *work_dir, const char *container);
-void secrets_sweep(const char *work_dir, const struct mu_map *kept);
 
 #endif

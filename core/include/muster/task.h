@@ -407,7 +407,18 @@ struct mu_task_info {
      * among `resources`: container path -> the volume's id. Only a framework in the
      * master's process can ask for them. */
     struct mu_pairs borrowed_volumes;
+    /* Since 0.14, and only in the launch of a containerizer: see mu_task_subpath(). */
+    struct mu_pairs subpaths;
 };
+
+/* Since 0.14. If container.volumes.v[index] mounts a subdirectory or a file of a volume,
+ * return the volume's directory (the key) and the path below it. Otherwise NULL. */
+static inline const struct mu_pair *mu_task_subpath(const struct mu_task_info *t,
+                                                    size_t index)
+{
+    bool has = index < t->subpaths.count && t->subpaths.v[index].key[0] != '\0';
+    return has ? &t->subpaths.v[index] : NULL;
+}
 
 /* Create a description with one reference and zeroed members. Fill it, and do not change
  * it after that. unref accepts NULL. */

@@ -1,25 +1,29 @@
-#include "describe.h"
+/* Turns a task of the type DOCKER into the description of its container, by the rules of
+ * Mesos' Docker containerizer. libmuster.so exports this, so the task means the same to
+ * every containerizer. It finds every error that does not depend on the image or the
+ * runtime. */
+#include <muster/container.h>
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <muster/buf.h>
-
 #include "apps/app_network.h"
-#include "apps/compose_service.h"
 #include "apps/local_volume.h"
-#include "containers/compose_labels.h"
+#include "conduct.h"
+#include "containers/abilities.h"
+#include "containers/chained_resolvers.h"
 #include "containers/oom.h"
-#include "containers/partners.h"
 #include "containers/required_mounts.h"
-#include "containers/task_network.h"
+#include "containers/subpaths.h"
+#include "containers/task_dns.h"
 #include "containers/users.h"
-#include "containers/volume_parts.h"
+#include "host_names.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
+#include "needs.h"
 #include "params.h"
 #include "text.h"
-#include "variables.h"
 
 enum {
     /* The size limit for a variable or a path. The kernel refuses variables above this
@@ -40,25 +44,11 @@ struct build {
     const struct mu_container_spec *in;
     const struct mu_task_info *task;
     const struct mu_container_info *container;
-    const struct dkr_describe_options *options;
-    struct dkr_description *d;
+    const struct mu_container_conduct *conduct;
+    const struct mu_describe_options *options;
+    struct mu_container_description *d;
     const char *network;
 };
-
-char *dkr_image_with_tag(const char *image)
-{
-    /* A colon before the last slash belongs to the port of a registry, not to a tag. */
-    const char *slash = strrchr(image, '/');
-    const char *name = slash == NULL ? image : slash + 1;
-    if (strpbrk(name, ":@") != NULL) {
-        return plug_strdup(image);
-    }
-    size_t len = strlen(image);
-    char *tagged = plug_alloc(len + sizeof(":latest"));
-    memcpy(tagged, image, len);
-    memcpy(tagged + len, ":latest", sizeof(":latest"));
-    return tagged;
-}
 
 static int check_member(const struct build *b, struct mu_error *err)
 {
@@ -97,8 +87,10 @@ static int find_network(struct build *b, struct mu_error *err)
         b->network = "none";
         return 0;
     case MU_NETWORK_USER:
-        b->network = b->options->private_network != NULL ? b->options->private_network
-                                                         : b->container->network_name;
+        b->network = b->container->network_name;
+        if (b->d->joins_private_network && b->options->private_network != NULL) {
+            b->network = b->options->private_network;
+        }
         if (b->network == NULL || *b->network == '\0') {
             return mu_fail(err, MU_E_INVALID, "network mode USER without a network name");
         }
@@ -139,7 +131,9 @@ static int build_env(struct build *b, struct mu_error *err)
     }
     add_env(b, "MESOS_SANDBOX", b->d->sandbox_directory);
     /* Mesos sets this variable, too. */
-    add_env(b, "MESOS_CONTAINER_NAME", b->options->container_name);
+    mu_auto_free char *usual = plug_format(DKR_MESOS_PREFIX "%s", b->in->id.s);
+    const char *name = b->options->container_name;
+    add_env(b, "MESOS_CONTAINER_NAME", name != NULL ? name : usual);
     return 0;
 }
 
@@ -181,7 +175,8 @@ static int64_t memory_bytes(int64_t mem_milli)
     return bytes > memory_min_mib * mib ? bytes : memory_min_mib * mib;
 }
 
-static void add_cpus(int64_t cpus_milli, int64_t quota_milli, struct dkr_limits *out)
+static void
+add_cpus(int64_t cpus_milli, int64_t quota_milli, struct mu_container_limits *out)
 {
     /* Shares are a weight: they matter only while the processors are busy. The quota is a
      * hard limit. */
@@ -195,10 +190,10 @@ static void add_cpus(int64_t cpus_milli, int64_t quota_milli, struct dkr_limits 
     }
 }
 
-void dkr_describe_limits(const struct mu_resources *resources,
-                         const struct mu_limits *limits,
-                         bool enable_cfs,
-                         struct dkr_limits *out)
+void mu_container_describe_limits(const struct mu_resources *resources,
+                                  const struct mu_limits *limits,
+                                  bool limits_cpus,
+                                  struct mu_container_limits *out)
 {
     int64_t cpus_milli = mu_resources_scalar(resources, "cpus");
     int64_t mem_milli = mu_resources_scalar(resources, "mem");
@@ -206,9 +201,9 @@ void dkr_describe_limits(const struct mu_resources *resources,
     int64_t own_mem = limits == NULL ? 0 : limits->mem_milli;
 
     /* A task's own limit wins over the agent's --cgroups_enable_cfs. */
-    int64_t quota_milli = own_cpus > 0                  ? own_cpus
-                          : own_cpus == 0 && enable_cfs ? cpus_milli
-                                                        : 0;
+    int64_t quota_milli = own_cpus > 0                   ? own_cpus
+                          : own_cpus == 0 && limits_cpus ? cpus_milli
+                                                         : 0;
     /* Ignore numbers that would overflow. No host has so many processors. */
     if (cpus_milli > 0 && cpus_milli < INT64_MAX / CPU_SHARES_PER_CPU &&
         quota_milli < INT64_MAX / CFS_PERIOD_US) {
@@ -228,9 +223,9 @@ void dkr_describe_limits(const struct mu_resources *resources,
 /* A Compose service that mounts /mnt must find nothing of Muster there. */
 static const char *choose_sandbox_directory(const struct build *b)
 {
-    const char *usual = b->options->sandbox_directory;
-    bool is_service = plug_is_task_of_service(b->task);
-    for (size_t i = 0; is_service && i < b->container->volumes.count; i++) {
+    const char *given = b->options->sandbox_directory;
+    const char *usual = given != NULL ? given : "/mnt/mesos/sandbox";
+    for (size_t i = 0; b->conduct->is_service && i < b->container->volumes.count; i++) {
         const char *path = b->container->volumes.v[i].container_path;
         size_t len = path != NULL ? strlen(path) : 0;
         if (len > 1 && strncmp(usual, path, len) == 0 && usual[len] == '/') {
@@ -241,14 +236,14 @@ static const char *choose_sandbox_directory(const struct build *b)
 }
 
 static bool
-is_listed_in(const struct build *b, const char *label, const struct dkr_mount *m)
+is_listed_in(const struct build *b, const char *label, const struct mu_mount *m)
 {
     const char *paths = mu_pairs_get(&b->task->labels, label);
     mu_auto_free char *line = plug_format("\n%s\n", m->target);
     return paths != NULL && strstr(paths, line) != NULL;
 }
 
-static bool is_seeded(const struct build *b, const struct dkr_mount *m)
+static bool is_seeded(const struct build *b, const struct mu_mount *m)
 {
     bool is_volume = false;
     for (size_t i = 0; i < b->task->own_volumes.count; i++) {
@@ -280,32 +275,69 @@ static char *join(const char *directory, const char *path)
 
 /* A service's volume also has a mount in the sandbox, which its file does not show. That
  * mount must not be a way around `:ro`, also for a part of the volume. */
-static bool has_read_only_mount(const struct build *b, const struct mu_volume *volume)
+static bool has_read_only_mount(const struct build *b, size_t index)
 {
     const struct mu_volumes *all = &b->container->volumes;
-    if (!plug_is_task_of_service(b->task) || volume->container_path[0] == '/' ||
-        volume->host_path == NULL) {
+    mu_auto_free char *own = plug_volume_source(b->task, index);
+    if (!b->conduct->is_service || all->v[index].container_path[0] == '/' ||
+        own == NULL) {
         return false;
     }
-    size_t len = strlen(volume->host_path);
-    for (const struct mu_volume *v = all->v; v < all->v + all->count; v++) {
-        if (v->read_only && v->host_path != NULL &&
-            strncmp(v->host_path, volume->host_path, len) == 0 &&
-            (v->host_path[len] == '\0' || v->host_path[len] == '/')) {
+    size_t len = strlen(own);
+    for (size_t i = 0; i < all->count; i++) {
+        mu_auto_free char *other = plug_volume_source(b->task, i);
+        if (all->v[i].read_only && other != NULL && strncmp(other, own, len) == 0 &&
+            (other[len] == '\0' || other[len] == '/')) {
             return true;
         }
     }
     return false;
 }
 
-static int
-build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *err)
+/* That mount must not show the rest of a volume of which the file mounts only subpaths.
+ */
+static bool has_only_subpath_mounts(const struct build *b, size_t index)
 {
+    const struct mu_volumes *all = &b->container->volumes;
+    const char *volume = all->v[index].host_path;
+    if (!b->conduct->is_service || all->v[index].container_path[0] == '/' ||
+        volume == NULL) {
+        return false;
+    }
+    bool has_subpath = false;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct mu_pair *subpath = mu_task_subpath(b->task, i);
+        has_subpath = has_subpath || (subpath != NULL && dkr_equal(subpath->key, volume));
+        if (all->v[i].container_path[0] == '/' &&
+            plug_same_text(all->v[i].host_path, volume)) {
+            return false;
+        }
+    }
+    return has_subpath;
+}
+
+static void note_subpath(const struct build *b, size_t index, struct mu_mount *m)
+{
+    const struct mu_pair *subpath = mu_task_subpath(b->task, index);
+    if (subpath != NULL) {
+        mu_auto_free char *unpinned = plug_volume_source(b->task, index);
+        m->volume = plug_strdup(subpath->key);
+        m->subpath = plug_strdup(subpath->value);
+        m->is_pinned = !dkr_equal(m->source, unpinned);
+    }
+}
+
+static int build_volume(struct build *b, size_t index, struct mu_error *err)
+{
+    const struct mu_volume *volume = &b->container->volumes.v[index];
     const char *inside = volume->container_path;
     const char *outside = volume->host_path;
 
     if (inside == NULL || *inside == '\0') {
         return mu_fail(err, MU_E_INVALID, "a volume without a container path");
+    }
+    if (has_only_subpath_mounts(b, index)) {
+        return 0;
     }
     if (outside == NULL || *outside == '\0') { /* a directory of the sandbox */
         outside = inside + strspn(inside, "/");
@@ -329,30 +361,32 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     char *host = *outside == '/' ? plug_strdup(outside) : join(b->in->sandbox, outside);
     char *target =
         *inside == '/' ? plug_strdup(inside) : join(b->d->sandbox_directory, inside);
-    struct dkr_mount *m = dkr_description_add_mount(b->d, DKR_MOUNT_BIND, host, target);
-    m->is_read_only = volume->read_only || has_read_only_mount(b, volume);
+    struct mu_mount *m = dkr_description_add_mount(b->d, MU_MOUNT_BIND, host, target);
+    m->is_read_only = volume->read_only || has_read_only_mount(b, index);
     m->options = plug_strdup(m->is_read_only ? "ro" : "rw");
-    m->volume_index = dkr_number_of(volume - b->container->volumes.v);
+    note_subpath(b, index, m);
     m->is_seeded = is_seeded(b, m);
     if (m->is_seeded && is_listed_in(b, PLUG_LABEL_REFILLS, m)) {
         /* The name has the digest. An image without one has its ID in the label. */
-        const char *id = mu_pairs_get(&b->task->labels, PLUG_LABEL_IMAGE_ID);
+        const char *id = b->conduct->image_id;
         m->refill_image = plug_format("%s %s", b->container->image, id != NULL ? id : "");
     }
     /* The long form follows links. So a label cannot choose it for a source that a task
      * can change: a part, or a path in the sandbox of the task or of its executor. */
-    m->is_long_form = *outside == '/' && plug_part_of(outside) == NULL &&
+    m->is_long_form = *outside == '/' && m->subpath == NULL &&
                       b->task->group.s[0] == '\0' &&
                       is_listed_in(b, PLUG_LABEL_REQUIRED_BINDS, m);
     free(host);
     free(target);
-    return 0;
+    bool is_safe = m->subpath == NULL || m->is_pinned ||
+                   (b->options->abilities & MU_CONTAINERIZER_OPENS_SUBPATHS) != 0;
+    return is_safe ? 0 : mu_fail(err, MU_E_UNSUPPORTED, PLUG_PINS_ADVICE);
 }
 
 static int build_volumes(struct build *b, struct mu_error *err)
 {
     for (size_t i = 0; i < b->container->volumes.count; i++) {
-        int rc = build_volume(b, &b->container->volumes.v[i], err);
+        int rc = build_volume(b, i, err);
         if (rc < 0) {
             return rc;
         }
@@ -410,47 +444,35 @@ static void copy_if_empty(struct mu_strings *dst, const struct mu_strings *src)
 
 static void build_dns(struct build *b)
 {
-    struct dkr_description *d = b->d;
+    struct mu_container_description *d = b->d;
     if (dkr_equal(b->network, "none") || dkr_starts_with(b->network, "container:")) {
         return;
     }
-    if (plug_task_chains_resolvers(b->task) && b->options->private_network != NULL) {
+    if (plug_task_chains_resolvers(b->task) && d->joins_private_network) {
         mu_strings_release(&d->dns_servers);
     }
-    bool is_bridge = dkr_equal(b->network, "bridge") || dkr_equal(b->network, "default");
-    struct plug_dns of_flag = {0};
-    const struct plug_dns *dns = d->dns_servers.count > 0 ? NULL : b->options->task_dns;
-    /* As in Mesos, the agent's default applies only if no parameter of the task is about
-     * name servers. */
-    if (d->dns_servers.count + d->dns_search.count + d->dns_options.count == 0 &&
-        !dkr_equal(b->network, "host") &&
-        plug_dns_find(b->options->dns, is_bridge ? PLUG_DNS_BRIDGE : PLUG_DNS_USER,
-                      b->network, &of_flag)) {
-        dns = &of_flag;
+    const struct mu_describe_options *o = b->options;
+    struct mu_dns dns = {0};
+    /* As in Mesos, the host's default applies only if no parameter of the task is about
+     * name servers. No server of the host knows the names of the private network. */
+    bool has_default =
+        d->dns_servers.count + d->dns_search.count + d->dns_options.count == 0 &&
+        !dkr_equal(b->network, "host") && !d->joins_private_network &&
+        o->find_dns != NULL && o->find_dns(o->arg, b->network, &dns);
+    if (!has_default && d->dns_servers.count == 0 && b->task->name_server != NULL &&
+        !o->omits_name_server) {
+        plug_task_dns(b->task->name_server, b->task->search_domains, &dns);
     }
-    if (dns != NULL) {
-        copy_if_empty(&d->dns_servers, &dns->nameservers);
-        copy_if_empty(&d->dns_search, &dns->search);
-        copy_if_empty(&d->dns_options, &dns->options);
-    }
-    plug_dns_release(&of_flag);
+    copy_if_empty(&d->dns_servers, &dns.nameservers);
+    copy_if_empty(&d->dns_search, &dns.search);
+    copy_if_empty(&d->dns_options, &dns.options);
+    plug_dns_release(&dns);
 }
 
-/* Apply the agent's flags where the task's parameters have set nothing. */
+/* Apply the options where the task's parameters have set nothing. */
 static void build_default_limits(struct build *b)
 {
-    struct dkr_description *d = b->d;
-    const struct plug_rlimits *r = &b->options->rlimits;
-    for (unsigned i = 0; i < PLUG_RLIMITS; i++) {
-        bool is_wanted = (r->given >> i & 1) != 0;
-        for (size_t k = 0; is_wanted && k < d->ulimit_count; k++) {
-            is_wanted = !dkr_equal(d->ulimits[k].name, plug_rlimit_name(i));
-        }
-        if (is_wanted) {
-            dkr_description_add_ulimit(d, plug_rlimit_name(i), (int64_t)r->v[i].soft,
-                                       (int64_t)r->v[i].hard);
-        }
-    }
+    struct mu_container_description *d = b->d;
     if (b->options->limits_swap && !d->limits.memory_and_swap_bytes.is_given) {
         d->limits.memory_and_swap_bytes = d->limits.memory_bytes;
     }
@@ -464,12 +486,18 @@ static void build_default_limits(struct build *b)
 
 static void build_default_host_name(struct build *b)
 {
-    struct dkr_description *d = b->d;
+    struct mu_container_description *d = b->d;
     const char *name = b->options->host_name;
-    bool is_shared =
-        dkr_equal(b->network, "host") || dkr_starts_with(b->network, "container:") ||
-        plug_option_find(&b->container->parameters, " join-network ") != NULL ||
-        (d->uts_mode != NULL && d->uts_mode[0] != '\0');
+    struct dkr_host_name of_volumes;
+    /* Replicas without a number take names by which containers exist. */
+    if (name == NULL && b->conduct->number.is_given) {
+        of_volumes = dkr_host_names_choose(NULL, b->task);
+        name = of_volumes.s;
+    }
+    bool is_shared = dkr_equal(b->network, "host") ||
+                     dkr_starts_with(b->network, "container:") ||
+                     b->conduct->joins[MU_NAMESPACE_NETWORK] ||
+                     (d->uts_mode != NULL && d->uts_mode[0] != '\0');
     if (name != NULL && name[0] != '\0' && !is_shared && d->host_name == NULL) {
         d->host_name = plug_strdup(name);
     }
@@ -477,9 +505,9 @@ static void build_default_host_name(struct build *b)
 
 static void build_switches(struct build *b)
 {
-    static const struct dkr_switch on = {.is_given = true, .is_on = true};
-    struct dkr_description *d = b->d;
-    d->waits_for_client = mu_pairs_get(&b->task->labels, PLUG_LABEL_ATTACHED) != NULL;
+    static const struct mu_given_switch on = {.is_given = true, .is_on = true};
+    struct mu_container_description *d = b->d;
+    d->waits_for_client = b->conduct->waits_for_client;
     if (b->container->privileged) {
         d->is_privileged = on;
     }
@@ -491,26 +519,60 @@ static void build_switches(struct build *b)
     }
 }
 
+static int check_needs(struct build *b, struct mu_error *err)
+{
+    struct mu_container_description *d = b->d;
+    MU_AUTO_BUF(setting, TEXT_MAX);
+    d->needs = plug_container_needs(b->container, &setting);
+    mu_text_set(&d->engine_setting, setting.len > 0 ? mu_buf_str(&setting) : NULL);
+    d->needs |= d->joins_private_network ? MU_CONTAINERIZER_PRIVATE_NETWORK : 0u;
+    d->needs |= b->task->has_terminal ? MU_CONTAINERIZER_TTY : 0u;
+    d->needs = d->waits_for_client ? plug_needs_of_attached(d->needs) : d->needs;
+    uint32_t lacks = d->needs & ~b->options->abilities;
+    if (lacks == 0) {
+        return 0;
+    }
+    const struct plug_ability_words words = plug_ability_words(lacks);
+    return mu_fail(err, MU_E_UNSUPPORTED,
+                   "%s: the host's containerizer lacks the ability '%s'", words.purpose,
+                   words.name);
+}
+
+static int build_user(struct build *b, struct mu_error *err)
+{
+    int applies = b->options->omits_task_user
+                      ? 0
+                      : plug_user_applies(b->task->command.user, b->d->user, err);
+    if (applies > 0) {
+        mu_text_set(&b->d->user, b->task->command.user);
+    }
+    return applies < 0 ? applies : 0;
+}
+
 static int build_all(struct build *b, struct mu_error *err)
 {
-    struct dkr_description *d = b->d;
+    struct mu_container_description *d = b->d;
     d->image = dkr_image_with_tag(b->container->image);
     d->sandbox_directory = plug_strdup(choose_sandbox_directory(b));
+    d->joins_private_network =
+        plug_task_member(b->task) != NULL && !b->options->avoids_private_network;
     int rc = check_member(b, err);
     if (rc < 0 || (rc = find_network(b, err)) < 0 || (rc = build_env(b, err)) < 0 ||
         (rc = build_command(b, err)) < 0 || (rc = build_volumes(b, err)) < 0 ||
         (rc = build_network(b, err)) < 0) {
         return rc;
     }
-    dkr_describe_limits(&b->task->resources, &b->task->limits, b->options->enable_cfs,
-                        &d->limits);
+    mu_container_describe_limits(&b->task->resources, &b->task->limits,
+                                 b->options->limits_cpus, &d->limits);
     build_switches(b);
     /* The user's docker parameters come after the task's other settings, because a later
      * setting replaces an earlier setting. */
     struct dkr_params_target target = {
         .description = d, .network = b->network, .api_version = b->options->api_version};
     rc = dkr_params_apply(&b->container->parameters, &target, err);
-    if (rc < 0 || (rc = dkr_variables_fill(b->in, d, err)) < 0) {
+    if (rc < 0 ||
+        (rc = dkr_conduct_check(&b->container->parameters, b->network, err)) < 0 ||
+        (rc = check_needs(b, err)) < 0 || (rc = build_user(b, err)) < 0) {
         return rc;
     }
     build_dns(b);
@@ -519,44 +581,43 @@ static int build_all(struct build *b, struct mu_error *err)
     return 0;
 }
 
-int dkr_describe(const struct mu_container_spec *in,
-                 const struct dkr_describe_options *options,
-                 struct dkr_description *out,
-                 struct mu_error *err)
+int mu_container_describe(const struct mu_container_spec *spec,
+                          const struct mu_describe_options *options,
+                          struct mu_container_description **out,
+                          struct mu_error *err)
 {
-    const struct mu_container_info *container = &in->task->container;
-    struct dkr_description made = {0};
-    struct build b = {.in = in,
-                      .task = in->task,
-                      .container = container,
-                      .options = options,
-                      .d = &made,
-                      .network = ""};
-
+    const struct mu_container_info *container = &spec->task->container;
+    if (container->type != MU_CONTAINER_DOCKER) {
+        return mu_fail(err, MU_E_INVALID, "the container is not of the type DOCKER");
+    }
     if (container->image == NULL || *container->image == '\0') {
         return mu_fail(err, MU_E_INVALID, "a docker container without an image");
     }
-    if (in->sandbox == NULL || in->sandbox[0] != '/') {
+    if (spec->sandbox == NULL || spec->sandbox[0] != '/') {
         return mu_fail(err, MU_E_INVALID, "the sandbox is not an absolute path");
     }
+    struct mu_container_conduct *conduct = mu_container_conduct_create(spec->task);
+    struct build b = {.in = spec,
+                      .task = spec->task,
+                      .container = container,
+                      .conduct = conduct,
+                      .options = options,
+                      .d = PLUG_NEW(struct mu_container_description),
+                      .network = ""};
     int rc = build_all(&b, err);
+    mu_container_conduct_destroy(conduct);
     if (rc < 0) {
-        dkr_description_release(&made);
+        mu_container_description_destroy(b.d);
         return rc;
     }
-    *out = made;
+    *out = b.d;
     return 0;
 }
 
-int dkr_describe_user(const struct mu_task_info *task,
-                      const char *parameter,
-                      struct mu_error *err)
+void mu_container_description_destroy(struct mu_container_description *d)
 {
-    const char *named = task->command.user;
-    if ((parameter != NULL && parameter[0] != '\0') || named == NULL ||
-        named[0] == '\0') {
-        return 0;
+    if (d != NULL) {
+        dkr_description_release(d);
+        free(d);
     }
-    int is_of_host = plug_user_is_host_name(named, err);
-    return is_of_host < 0 ? is_of_host : is_of_host == 0;
 }

@@ -2,8 +2,7 @@
 
 #include <muster/buf.h>
 
-#include "apps/compose_service.h"
-#include "containers/volume_parts.h"
+#include "host_settings.h"
 #include "text.h"
 
 static bool lies_in(const char *path, const char *directory)
@@ -42,9 +41,12 @@ static char *clean_declared_path(const char *path)
     return plug_strdup(mu_buf_str(&clean));
 }
 
-/* Return the part that the container sees at `path`, through its mount at `above`. NULL:
- * that mount is no writable persistent volume. */
-static char *part_at(const struct mu_task_info *task, const char *above, const char *path)
+/* Append the part that the container sees at `path`, through its mount at `above`, if
+ * that mount is a writable persistent volume. */
+static void add_part(const struct mu_task_info *task,
+                     const char *above,
+                     const char *path,
+                     struct dkr_image_parts *out)
 {
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         const struct mu_volume *v = &task->container.volumes.v[i];
@@ -52,48 +54,65 @@ static char *part_at(const struct mu_task_info *task, const char *above, const c
             !dkr_equal(v->container_path, above)) {
             continue;
         }
-        const char *rest = plug_part_of(v->host_path);
-        size_t len = rest != NULL ? (size_t)(rest - v->host_path) : strlen(v->host_path);
-        mu_auto_free char *volume = plug_copy(v->host_path, len);
+        const struct mu_pair *outer = mu_task_subpath(task, i);
+        const char *volume = outer != NULL ? outer->key : v->host_path;
         for (size_t k = 0; k < task->own_volumes.count; k++) {
             if (dkr_equal(volume, task->own_volumes.v[k])) {
-                return plug_format("%s%s%s", v->host_path,
-                                   rest != NULL ? "/" : PLUG_PART_MARK,
-                                   path + strlen(above) + 1);
+                const char *below = path + strlen(above);
+                out->v = plug_grow(out->v, out->count, &out->cap, sizeof(*out->v));
+                out->v[out->count++] = (struct dkr_image_part){
+                    plug_strdup(path), plug_strdup(volume),
+                    outer != NULL ? plug_format("%s%s", outer->value, below)
+                                  : plug_strdup(below + 1)};
+                return;
             }
         }
     }
-    return NULL;
 }
 
 static int compare_targets(const void *a, const void *b)
 {
-    return strcmp(((const struct mu_pair *)a)->key, ((const struct mu_pair *)b)->key);
+    return strcmp(((const struct dkr_image_part *)a)->target,
+                  ((const struct dkr_image_part *)b)->target);
 }
 
 void dkr_hidden_data_parts(const struct mu_task_info *task,
                            const struct mu_strings *targets,
                            const struct mu_strings *declared,
-                           struct mu_pairs *out)
+                           struct dkr_image_parts *out)
 {
+    DKR_AUTO_CONDUCT(conduct, task);
     /* The CLI has decided which VOLUMEs of a Compose service are temporary. */
-    for (size_t i = 0; !plug_is_task_of_service(task) && i < declared->count; i++) {
+    for (size_t i = 0; !conduct->is_service && i < declared->count; i++) {
         mu_auto_free char *path = clean_declared_path(declared->v[i]);
         const char *above = path != NULL ? mount_above(targets, path) : NULL;
-        bool is_free = above != NULL && mu_pairs_get(out, path) == NULL;
+        bool is_free = above != NULL;
+        for (size_t k = 0; is_free && k < out->count; k++) {
+            is_free = !dkr_equal(out->v[k].target, path);
+        }
         /* The agent has made the mount point of a deeper mount in the part. So the part
          * would lack the image's files and owner, which the task may need to start. */
         for (size_t k = 0; is_free && k < targets->count; k++) {
             is_free = !lies_in(targets->v[k], path);
         }
-        mu_auto_free char *part = is_free ? part_at(task, above, path) : NULL;
-        if (part != NULL) {
-            mu_pairs_add(out, path, part);
+        if (is_free) {
+            add_part(task, above, path, out);
         }
     }
     if (out->count > 1) {
         qsort(out->v, out->count, sizeof(*out->v), compare_targets);
     }
+}
+
+void dkr_image_parts_release(struct dkr_image_parts *parts)
+{
+    for (size_t i = 0; i < parts->count; i++) {
+        free(parts->v[i].target);
+        free(parts->v[i].volume);
+        free(parts->v[i].subpath);
+    }
+    free(parts->v);
+    *parts = (struct dkr_image_parts){0};
 }
 
 void dkr_hidden_data_find(const struct mu_strings *targets,

@@ -7,15 +7,12 @@
 #include <stdio.h>
 #include <sys/xattr.h>
 
-#include <muster/network.h>
+#include <muster/app.h>
 
-#include "apps/app_of_task.h"
-#include "apps/compose_service.h"
-#include "base/hash.h" /* NOLINT(include): linked for interfaces/entrance.h too */
-#include "containers/compose_labels.h"
+#include "base/hash.h" /* NOLINT(include): the kit has a copy */
 #include "containers/docker/text.h"
+#include "host_settings.h"
 #include "kit/alloc.h"
-#include "kit/files.h"
 
 /* The hash that the value replaces follows, because services can share a volume. */
 #define NAME_ATTRIBUTE "user.muster.hostname."
@@ -31,14 +28,14 @@ static const char *volume_directory(const struct mu_task_info *task, size_t i)
     return is_persistent ? v->host_path : NULL;
 }
 
-static bool needs_host_name(const struct mu_task_info *task, struct plug_app_id *out_app)
+static bool needs_host_name(const struct mu_task_info *task,
+                            const struct mu_container_conduct *c)
 {
     bool has_volume = false;
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         has_volume |= volume_directory(task, i) != NULL;
     }
-    return has_volume && plug_is_task_of_service(task) &&
-           !plug_is_task_of_run(task->id.s) && plug_app_of_task(task->id.s, out_app);
+    return has_volume && c->is_service && !c->is_job_run && c->app_id != NULL;
 }
 
 static bool is_valid_host_name(const char *name)
@@ -46,10 +43,9 @@ static bool is_valid_host_name(const char *name)
     return strlen(name) == NAME_DIGITS && strspn(name, "0123456789abcdef") == NAME_DIGITS;
 }
 
-static const char *first_id_of(const struct mu_task_info *task, const char *app)
+static const char *first_id_of(const struct mu_container_conduct *c)
 {
-    const char *first = mu_pairs_get(&task->labels, PLUG_LABEL_FIRST_ID);
-    return first != NULL ? first : app;
+    return c->first_app_id != NULL ? c->first_app_id : c->app_id;
 }
 
 /* The data of users depends on this function, so it must never change. */
@@ -61,10 +57,11 @@ static struct dkr_host_name hashed_name(const char *app, uint64_t number)
     return name;
 }
 
-static struct dkr_host_name
-name_of_instance(const struct mu_task_info *task, const char *app, uint64_t number)
+static struct dkr_host_name name_of_instance(const struct mu_task_info *task,
+                                             const struct mu_container_conduct *c,
+                                             uint64_t number)
 {
-    const struct dkr_host_name hashed = hashed_name(first_id_of(task, app), number);
+    const struct dkr_host_name hashed = hashed_name(first_id_of(c), number);
     mu_auto_free char *attribute = plug_format(NAME_ATTRIBUTE "%s", hashed.s);
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         const char *directory = volume_directory(task, i);
@@ -84,24 +81,23 @@ bool dkr_host_name_is_held(const struct mu_task_info *holder,
                            const struct mu_task_info *task,
                            const char *name)
 {
-    struct plug_app_id own, other;
+    char own[MU_APP_ID_MAX], other[MU_APP_ID_MAX];
     return dkr_equal(held, name) && !dkr_equal(holder->id.s, task->id.s) &&
-           plug_app_of_task(task->id.s, &own) && plug_app_of_task(holder->id.s, &other) &&
-           dkr_equal(own.s, other.s);
+           mu_app_of_task(task->id.s, own) && mu_app_of_task(holder->id.s, other) &&
+           dkr_equal(own, other);
 }
 
 static uint64_t choose_number(const struct dkr_name_holders *holders,
                               const struct mu_task_info *task,
-                              const char *app)
+                              const struct mu_container_conduct *c)
 {
-    const char *label = mu_pairs_get(&task->labels, MU_LABEL_NUMBER);
-    if (label != NULL) {
-        return plug_scan_u64(&label);
+    if (c->number.is_given) {
+        return (uint64_t)c->number.value;
     }
     uint64_t number = 0;
     while (number < REPLICAS_MAX &&
            holders->any_holds(holders->instance, task,
-                              name_of_instance(task, app, number).s)) {
+                              name_of_instance(task, c, number).s)) {
         number++;
     }
     return number;
@@ -126,20 +122,20 @@ struct dkr_host_name dkr_host_name_of_id(const char *container_id)
 struct dkr_host_name dkr_host_names_choose(const struct dkr_name_holders *holders,
                                            const struct mu_task_info *task)
 {
-    struct plug_app_id app;
-    if (!needs_host_name(task, &app)) {
+    DKR_AUTO_CONDUCT(c, task);
+    if (!needs_host_name(task, c)) {
         return (struct dkr_host_name){0};
     }
-    return name_of_instance(task, app.s, choose_number(holders, task, app.s));
+    return name_of_instance(task, c, choose_number(holders, task, c));
 }
 
 static void store_host_name(const struct mu_host *host,
                             const struct mu_task_info *task,
                             const char *name,
-                            const char *app,
+                            const struct mu_container_conduct *c,
                             uint64_t number)
 {
-    const struct dkr_host_name hashed = hashed_name(first_id_of(task, app), number);
+    const struct dkr_host_name hashed = hashed_name(first_id_of(c), number);
     if (dkr_equal(hashed.s, name)) {
         return;
     }
@@ -151,8 +147,8 @@ static void store_host_name(const struct mu_host *host,
             host->log(host, MU_WARN,
                       "a volume cannot store the host name; to keep it, set "
                       "'hostname' in the Compose file",
-                      "app=%s hostname=%s volume=%s reason=%s", app, name, directory,
-                      mu_strerror(-errno));
+                      "app=%s hostname=%s volume=%s reason=%s", c->app_id, name,
+                      directory, mu_strerror(-errno));
         }
     }
 }
@@ -162,20 +158,20 @@ bool dkr_host_names_keep(const struct mu_host *host,
                          const struct mu_task_info *task,
                          const char *name)
 {
-    struct plug_app_id app;
-    if (!is_valid_host_name(name) || !needs_host_name(task, &app)) {
+    DKR_AUTO_CONDUCT(c, task);
+    if (!is_valid_host_name(name) || !needs_host_name(task, c)) {
         return false;
     }
-    uint64_t number = choose_number(holders, task, app.s);
+    uint64_t number = choose_number(holders, task, c);
     /* A replica may have its name under a higher number than the first free one. */
-    bool is_replica = mu_pairs_get(&task->labels, MU_LABEL_NUMBER) == NULL;
+    bool is_replica = !c->number.is_given;
     for (uint64_t i = 0; is_replica && i < REPLICAS_MAX; i++) {
-        if (dkr_equal(name_of_instance(task, app.s, i).s, name)) {
+        if (dkr_equal(name_of_instance(task, c, i).s, name)) {
             number = i;
             break;
         }
     }
     /* This runs for a new container too, because its version may have added a volume. */
-    store_host_name(host, task, name, app.s, number);
+    store_host_name(host, task, name, c, number);
     return true;
 }

@@ -35,7 +35,8 @@ bool dkr_host_name_is_held(const struct mu_task_info *holder,
 
 /* The name that an engine would give: the first hexadecimal digits of the id. */
 struct dkr_host_name dkr_host_name_of_id(const char *container_id);
-/* The name for a new container of the task. */
+/* The name for a new container of the task. For an instance with a number, `holders` may
+ * be NULL. */
 struct dkr_host_name dkr_host_names_choose(const struct dkr_name_holders *holders,
                                            const struct mu_task_info *task);
 /* A container of the task has started with this name. Store the name if it is not the

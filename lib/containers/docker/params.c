@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "containers/output_limit.h"
 #include "kit/alloc.h"
 #include "params_mount.h"
 #include "params_special.h"
@@ -31,15 +30,17 @@ struct param {
     /* The field. For ignored() it is the option's name, and for refused() the reason. */
     const char *path;
     enum member_type type;
-    size_t offset; /* of the member in struct dkr_description */
+    size_t offset; /* of the member in struct mu_container_description */
     /* The values that need no engine, with a blank before and after each. NULL: all. */
     const char *native_values;
+    uint32_t ability; /* for an option that needs an engine; 0: MU_CONTAINERIZER_ENGINE */
 };
 
 #define MEMBER(kind, member)                                                             \
-    .type = (kind), .offset = offsetof(struct dkr_description, member)
+    .type = (kind), .offset = offsetof(struct mu_container_description, member)
 #define FIELD(function, field) .apply = (function), .path = (field)
 #define ENGINE_ONLY .native_values = " "
+#define NEEDS(name) .ability = MU_CONTAINERIZER_##name
 
 /* Split "key=value". The caller frees *out_key. */
 static int split_pair(const char *text, char **out_key, struct mu_error *err)
@@ -55,8 +56,8 @@ static int split_pair(const char *text, char **out_key, struct mu_error *err)
 static int
 set_typed(void *member, enum member_type type, const char *value, struct mu_error *err)
 {
-    struct dkr_number *number = member;
-    struct dkr_switch *on_or_off = member;
+    struct mu_given_number *number = member;
+    struct mu_given_switch *on_or_off = member;
     mu_auto_free char *key = NULL;
     int rc = 0;
     switch (type) {
@@ -165,7 +166,7 @@ static int as_pair(struct dkr_params_target *t,
     return rc;
 }
 
-/* Options that only bound the log need no engine: see dkr_params_output_max(). */
+/* Options that only bound the log need no engine: see conduct.c. */
 static int as_log_option(struct dkr_params_target *t,
                          const char *path,
                          const char *value,
@@ -302,12 +303,12 @@ static const struct param params[] = {
     {"health-start-period", FIELD(as_duration, "Healthcheck.StartPeriod"), ENGINE_ONLY},
     {"health-retries", FIELD(as_int, "Healthcheck.Retries"), ENGINE_ONLY},
     {"no-healthcheck", FIELD(dkr_param_no_healthcheck, "Healthcheck.Test")},
-    /* Muster's own: see containers/partners.h, and the hooks of the Docker containerizer */
+    /* Muster's own: see containers/partners.h and conduct.c */
     {"unset-env", MEMBER(TEXTS, env)},
-    {"stored-variables", .apply = handled}, /* an agent without variables.h refuses it */
+    {"stored-variables", .apply = handled}, /* an agent that cannot insert them refuses it */
     {"open-stdin", MEMBER(SWITCH, has_open_stdin)},
-    {"hook hook-arg hook-env hook-user hook-workdir hook-privileged hook-kill-after", .apply = handled, ENGINE_ONLY},
-    {"join-network join-pid join-ipc share-network share-pid share-ipc", .apply = handled, ENGINE_ONLY},
+    {"hook hook-arg hook-env hook-user hook-workdir hook-privileged hook-kill-after", .apply = handled, ENGINE_ONLY, NEEDS(HOOKS)},
+    {"join-network join-pid join-ipc share-network share-pid share-ipc", .apply = handled, ENGINE_ONLY, NEEDS(PARTNERS)},
     /* would interfere with Muster's own control of the container */
     {"interactive i", FIELD(ignored, "interactive")},
     {"rm", FIELD(ignored, "rm")},
@@ -387,17 +388,21 @@ static int apply_one(const struct param *param,
                      struct dkr_params_target *t,
                      struct mu_error *err)
 {
-    struct dkr_description *d = t->description;
+    struct mu_container_description *d = t->description;
     const char *value = given->value == NULL ? "" : given->value;
     t->needs_engine =
         param->native_values != NULL && !has_name(param->native_values + 1, value);
     int rc = param->apply != NULL
                  ? param->apply(t, param->path, value, err)
                  : set_typed((char *)d + param->offset, param->type, value, err);
-    if (rc == 0 && t->needs_engine && d->engine_parameter == NULL) {
-        d->engine_parameter = name_parameter(given->key, value);
+    if (rc < 0 || !t->needs_engine) {
+        return rc;
     }
-    return rc;
+    d->needs |= param->ability != 0 ? param->ability : MU_CONTAINERIZER_ENGINE;
+    if (d->engine_setting == NULL) {
+        d->engine_setting = name_parameter(given->key, value);
+    }
+    return 0;
 }
 
 int dkr_params_apply(const struct mu_pairs *list,
@@ -440,44 +445,4 @@ bool dkr_network_is_user_defined(const char *network)
         }
     }
     return !dkr_starts_with(network, "container:");
-}
-
-struct dkr_log_size dkr_params_log_size(const struct mu_pairs *list)
-{
-    enum { FILES_OF_LOCAL = 5 }; /* Docker's default for that driver */
-    const char *driver = "json-file";
-    int64_t bytes = 0, files = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        const char *key = list->v[i].key + strspn(list->v[i].key, "-");
-        const char *value = list->v[i].value != NULL ? list->v[i].value : "";
-        /* An invalid number sets no limit here. The engine refuses it. */
-        if (dkr_equal(key, "log-driver")) {
-            driver = value;
-        } else if (!dkr_equal(key, "log-opt")) {
-            continue;
-        } else if (dkr_starts_with(value, "max-size=")) {
-            (void)!dkr_parse_size(value + strlen("max-size="), &bytes, NULL);
-        } else if (dkr_starts_with(value, "max-file=")) {
-            (void)!dkr_parse_int(value + strlen("max-file="), &files, NULL);
-        }
-    }
-    bool is_local = dkr_equal(driver, "local");
-    if (files <= 0) {
-        files = is_local ? FILES_OF_LOCAL : 1;
-    }
-    return (struct dkr_log_size){.file_bytes = bytes > 0 ? (uint64_t)bytes : 0,
-                                 .files = (uint64_t)files,
-                                 .is_in_files =
-                                     is_local || dkr_equal(driver, "json-file")};
-}
-
-uint64_t dkr_params_output_max(const struct mu_pairs *list, uint64_t host_max)
-{
-    const struct dkr_log_size size = dkr_params_log_size(list);
-    if (size.file_bytes == 0 || size.files > UINT64_MAX / size.file_bytes) {
-        return host_max;
-    }
-    uint64_t max = size.file_bytes * size.files;
-    max = max < PLUG_OUTPUT_MAX_MIN ? PLUG_OUTPUT_MAX_MIN : max;
-    return host_max != 0 && host_max < max ? host_max : max;
 }

@@ -12,7 +12,7 @@
 #include "description.h"
 
 struct dkr_params_target {
-    struct dkr_description *description;
+    struct mu_container_description *description;
     /* The network mode of the container. Options that apply to the container's endpoint
      * in a network, such as an alias, need this name. */
     const char *network;
@@ -21,7 +21,8 @@ struct dkr_params_target {
     bool needs_engine;
 };
 
-/* Apply the parameters in order. After a failure, the description is incomplete. */
+/* Apply the parameters in order. `engine_setting` becomes only the parameter's name.
+ * After a failure, the description is incomplete. */
 MU_NODISCARD int dkr_params_apply(const struct mu_pairs *list,
                                   struct dkr_params_target *target,
                                   struct mu_error *err);
@@ -33,17 +34,6 @@ const char *dkr_params_names(size_t index);
 /* Return the network that the parameters `net` or `network` ask for. The first such
  * parameter wins. Returns NULL if there is none. The result points into list. */
 const char *dkr_params_network(const struct mu_pairs *list);
-
-/* What `log-driver` and `log-opt` say about the size of a container's log. */
-struct dkr_log_size {
-    uint64_t file_bytes; /* 0: no valid max-size is given */
-    uint64_t files;
-    bool is_in_files; /* the driver is one of those that rotate the engine's own files */
-};
-struct dkr_log_size dkr_params_log_size(const struct mu_pairs *list);
-/* Return the limit for each of the task's log files in the sandbox: max-size times
- * max-file, but no more than host_max, which is --max_sandbox_log_size. 0: no limit. */
-uint64_t dkr_params_output_max(const struct mu_pairs *list, uint64_t host_max);
 
 /* Return true if a user created this network. The engine's built-in networks accept no
  * endpoint settings. */

@@ -112,7 +112,7 @@ static int check(const struct mount *m, struct mu_error *err)
 }
 
 /* Returns false if only an engine can make this mount. */
-static bool describe_mount(struct dkr_description *d, const struct mount *m)
+static bool describe_mount(struct mu_container_description *d, const struct mount *m)
 {
     bool is_bind = dkr_equal(m->type, "bind"), is_tmpfs = dkr_equal(m->type, "tmpfs");
     bool is_volume = dkr_equal(m->type, "volume");
@@ -123,18 +123,18 @@ static bool describe_mount(struct dkr_description *d, const struct mount *m)
         (is_bind ? m->source[0] != '/' : m->source != NULL || !(is_tmpfs || is_volume))) {
         return false;
     }
-    enum dkr_mount_kind kind = is_tmpfs ? DKR_MOUNT_TMPFS : DKR_MOUNT_ANONYMOUS;
-    struct dkr_mount *typed = dkr_description_add_mount(
-        d, is_bind ? DKR_MOUNT_BIND : kind, m->source, m->target);
+    enum mu_mount_kind kind = is_tmpfs ? MU_MOUNT_TMPFS : MU_MOUNT_ANONYMOUS;
+    struct mu_mount *typed = dkr_description_add_mount(d, is_bind ? MU_MOUNT_BIND : kind,
+                                                       m->source, m->target);
     typed->is_long_form = true;
     typed->is_read_only = m->read_only;
     typed->is_seeded = is_volume && !m->no_copy;
-    typed->tmpfs_bytes = (struct dkr_number){m->tmpfs_size >= 0, m->tmpfs_size};
-    typed->tmpfs_mode = (struct dkr_number){m->tmpfs_mode >= 0, m->tmpfs_mode};
+    typed->tmpfs_bytes = (struct mu_given_number){m->tmpfs_size >= 0, m->tmpfs_size};
+    typed->tmpfs_mode = (struct mu_given_number){m->tmpfs_mode >= 0, m->tmpfs_mode};
     return true;
 }
 
-static void write_mount(struct dkr_fields *f, const struct mount *m)
+static void write_mount(struct mu_engine_fields *f, const struct mount *m)
 {
     /* "+" begins a new mount, and "$" continues it. So the type must come first. */
     dkr_fields_string(f, "HostConfig.Mounts.+.Type", NULL, m->type);
@@ -168,7 +168,7 @@ static void write_mount(struct dkr_fields *f, const struct mount *m)
 }
 
 /* value is the "key=value" of a volume option or label. */
-static int write_repeatable(struct dkr_fields *f,
+static int write_repeatable(struct mu_engine_fields *f,
                             const char *name,
                             char *value,
                             struct mu_error *err)

@@ -53,21 +53,6 @@ DKR_SPECIAL(mac_address)
     return 0;
 }
 
-void dkr_fields_publish(struct dkr_fields *f,
-                        uint16_t container_port,
-                        const char *protocol,
-                        const char *host_ip,
-                        const char *host_port)
-{
-    char key[32];
-    (void)snprintf(key, sizeof(key), "%u/%s", container_port, protocol); /* fits */
-    dkr_fields_empty(f, "ExposedPorts.*", key);
-    if (host_port != NULL) {
-        dkr_fields_string(f, "HostConfig.PortBindings.*.+.HostIp", key, host_ip);
-        dkr_fields_string(f, "HostConfig.PortBindings.*.$.HostPort", key, host_port);
-    }
-}
-
 /* --expose PORT[-PORT][/PROTOCOL] */
 DKR_SPECIAL(expose)
 {
@@ -197,7 +182,7 @@ DKR_SPECIAL(volume)
         return mu_fail(err, MU_E_INVALID, "it names no path");
     }
     if (strchr(value, ':') == NULL) {
-        dkr_description_add_mount(t->description, DKR_MOUNT_ANONYMOUS, NULL, value)
+        dkr_description_add_mount(t->description, MU_MOUNT_ANONYMOUS, NULL, value)
             ->is_seeded = true;
         return 0;
     }
@@ -213,8 +198,8 @@ DKR_SPECIAL(volume)
         dkr_fields_string(&t->description->engine_fields, path, NULL, value);
         return 0;
     }
-    struct dkr_mount *m =
-        dkr_description_add_mount(t->description, DKR_MOUNT_BIND, source, target);
+    struct mu_mount *m =
+        dkr_description_add_mount(t->description, MU_MOUNT_BIND, source, target);
     m->options = plug_strdup(options);
     m->is_read_only = options != NULL && has_read_only_option(options);
     return 0;
@@ -229,8 +214,8 @@ DKR_SPECIAL(tmpfs)
         return mu_fail(err, MU_E_INVALID, "it names no path");
     }
     mu_auto_free char *target = plug_copy(value, len);
-    struct dkr_mount *m =
-        dkr_description_add_mount(t->description, DKR_MOUNT_TMPFS, NULL, target);
+    struct mu_mount *m =
+        dkr_description_add_mount(t->description, MU_MOUNT_TMPFS, NULL, target);
     m->options = plug_strdup(value[len] == ':' ? value + len + 1 : "");
     m->is_read_only = has_read_only_option(m->options);
     t->needs_engine = !has_only(m->options, " ro rw exec noexec suid nosuid dev nodev"
@@ -280,8 +265,8 @@ DKR_SPECIAL(cpus)
     }
     /* The engine refuses a quota and NanoCpus together. The user's parameter replaces the
      * quota that Muster has set. */
-    struct dkr_limits *limits = &t->description->limits;
-    limits->cpu_quota_us = limits->cpu_period_us = (struct dkr_number){0};
+    struct mu_container_limits *limits = &t->description->limits;
+    limits->cpu_quota_us = limits->cpu_period_us = (struct mu_given_number){0};
     limits->nano_cpus = dkr_number_of(milli * 1000000);
     (void)path;
     return 0;
@@ -340,16 +325,16 @@ DKR_SPECIAL(device)
     } else if (outside[0] != '/' && strchr(outside, '=') != NULL) {
         /* A name of the Container Device Interface, such as nvidia.com/gpu=all. Among
          * the devices, the engine would take it for a path. */
-        struct dkr_fields *fields = &t->description->engine_fields;
+        struct mu_engine_fields *fields = &t->description->engine_fields;
         dkr_fields_string(fields, "HostConfig.DeviceRequests.+.Driver", NULL, "cdi");
         dkr_fields_string(fields, "HostConfig.DeviceRequests.$.DeviceIDs.+", NULL,
                           outside);
         t->needs_engine = true;
     } else {
-        struct dkr_description *d = t->description;
+        struct mu_container_description *d = t->description;
         d->devices =
             plug_grow(d->devices, d->device_count, &d->device_cap, sizeof(*d->devices));
-        d->devices[d->device_count++] = (struct dkr_device){
+        d->devices[d->device_count++] = (struct mu_device){
             plug_strdup(outside), plug_strdup(inside), plug_strdup(rights)};
         t->needs_engine = outside[0] != '/';
     }
@@ -377,8 +362,10 @@ static int split_device(const char *value,
 /* The four options that limit a device's I/O rate differ only in the name of their array.
  * The list of fields does not copy paths, so every path must be a string constant in this
  * table. */
-static void
-add_throttle(struct dkr_fields *f, const char *array, const char *device, int64_t rate)
+static void add_throttle(struct mu_engine_fields *f,
+                         const char *array,
+                         const char *device,
+                         int64_t rate)
 {
     static const struct {
         const char *array, *path, *rate;
@@ -489,7 +476,7 @@ DKR_SPECIAL(gpus)
 
 /* Returns false if only an engine knows the option. It is "NAME", "NAME=VALUE" or, in an
  * older form, "NAME:VALUE". */
-static bool read_security_option(const char *option, struct dkr_security *out)
+static bool read_security_option(const char *option, struct mu_container_description *out)
 {
     size_t len = strcspn(option, strchr(option, '=') != NULL ? "=" : ":");
     mu_auto_free char *name = plug_copy(option, len);
@@ -519,7 +506,7 @@ DKR_SPECIAL(security_opt)
     }
     (void)path;
     mu_strings_add(&t->description->security_options, value);
-    t->needs_engine = !read_security_option(value, &t->description->security);
+    t->needs_engine = !read_security_option(value, t->description);
     return 0;
 }
 

@@ -29,12 +29,4 @@ DKR_SPECIAL(security_opt);
 DKR_SPECIAL(health_cmd);
 DKR_SPECIAL(no_healthcheck);
 
-/* Expose one port of the container. If host_port is not NULL, also publish it at that
- * port of the host. If host_port is "", the engine chooses a port. */
-void dkr_fields_publish(struct dkr_fields *f,
-                        uint16_t container_port,
-                        const char *protocol,
-                        const char *host_ip,
-                        const char *host_port);
-
 #endif

@@ -36,6 +36,7 @@ struct mst {
     size_t transfer_count;
     struct mu_timer *transfer_timer; /* NULL: no transfer waits */
     bool has_file_job;               /* volumes/contents.c */
+    struct mst_question *questions;  /* images/codec_questions.c */
     /* agent/exec.c */
     struct mst_session *sessions;
     size_t session_count;

@@ -12,6 +12,7 @@ muster_api_sources = muster_api_pure + files(
     'fields/codec_fields.c',
     'fields/codec_openapi.c',
     'images/codec_facts.c',
+    'images/codec_questions.c',
     'backup/backup.c',
     'master/agents.c',
     'master/app.c',

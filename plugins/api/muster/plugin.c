@@ -9,6 +9,7 @@
 #include "backup/backup.h"
 #include "fields/codec_fields.h"
 #include "fields/codec_openapi.h"
+#include "images/codec_questions.h"
 #include "instance.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
@@ -84,6 +85,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     mst_restore_stop(m);
     mst_transfers_stop(m);
     mst_exec_stop(m);
+    mst_questions_stop(m);
     /* Workers and programs may still use m, so m must live until they have all ended. */
     plug_jobs_wait(&m->jobs, stopped_cb, arg);
 }

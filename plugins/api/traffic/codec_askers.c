@@ -7,7 +7,7 @@
 
 #include "addresses.h"
 #include "apps/app_of_task.h"
-#include "containers/task_network.h"
+#include "containers/chained_resolvers.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "names/protocol.h"

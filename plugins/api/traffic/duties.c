@@ -419,7 +419,7 @@ static void write_search_list(const struct mu_task_info *task, struct mu_buf *ou
 static void
 warn_of_long_search(const struct mu_host *host, const char *task_id, const char *search)
 {
-    struct plug_dns dns;
+    struct mu_dns dns;
     size_t left_out = plug_task_dns("", search, &dns);
     if (left_out > 0) {
         host->log(host, MU_WARN,

@@ -2,17 +2,22 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#include "apps/moves.h"
+#include "container/client.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
 #include "container/usage.h"
+#include "containers/abilities.h"
 #include "engine/engine.h"
+#include "exec/detached.h"
 #include "exec/driver.h"
 #include "exec/terminal.h"
 #include "images/ahead.h"
+#include "images/dirs.h"
+#include "images/facts.h"
 #include "images/image_gc.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
@@ -80,20 +85,22 @@ static int recover(void *instance,
     return 0;
 }
 
+/* Refuse at once while the engine is unavailable. Otherwise the task would wait for
+ * several attempts before it fails. */
+static int check_engine(const struct dkr_instance *in, struct mu_error *err)
+{
+    const char *trouble = dkr_engine_trouble(in->engine);
+    return trouble != NULL ? mu_fail(err, MU_E_UNAVAILABLE, "%s", trouble) : 0;
+}
+
 static int launch(void *instance,
                   const struct mu_container_spec *spec,
                   mu_launched_cb cb,
                   void *arg,
                   struct mu_error *err)
 {
-    struct dkr_instance *in = instance;
-    const char *trouble = dkr_engine_trouble(in->engine);
-    if (trouble != NULL) {
-        /* Refuse at once while the engine is unavailable. Otherwise the task would wait
-         * for several attempts before it fails. */
-        return mu_fail(err, MU_E_UNAVAILABLE, "%s", trouble);
-    }
-    return dkr_container_launch(in, spec, cb, arg, err);
+    int rc = check_engine(instance, err);
+    return rc < 0 ? rc : dkr_container_launch(instance, spec, false, cb, arg, err);
 }
 
 static int progress(void *instance,
@@ -143,11 +150,34 @@ static int exec_program(void *instance,
     if (rc < 0) {
         return rc;
     }
+    struct mu_engine_fields fields = {0};
+    if (spec->user != NULL) {
+        dkr_fields_string(&fields, "User", NULL, spec->user);
+    }
+    if (spec->workdir != NULL) {
+        dkr_fields_string(&fields, "WorkingDir", NULL, spec->workdir);
+    }
     /* exec/tree.c needs the container's first process to find the orphans of a
      * program. */
-    const struct dkr_exec_place place = {.engine_id = c->machine.id,
-                                         .first_pid = c->machine.pid};
-    return dkr_exec(instance, &place, spec, events, arg, out_exec, err);
+    const struct dkr_exec_place place = {c->machine.id, c->machine.pid, &fields};
+    rc = spec->detaches ? dkr_exec_detached(instance, &place, spec, events, arg, err)
+                        : dkr_exec(instance, &place, spec, events, arg, out_exec, err);
+    dkr_fields_release(&fields);
+    return rc;
+}
+
+static int find_process(void *instance,
+                        const struct mu_container_id *id,
+                        struct mu_container_process *out,
+                        struct mu_error *err)
+{
+    struct dkr_container *c = NULL;
+    if (dkr_container_find_running(instance, id->s, &c, NULL) < 0) {
+        return mu_fail(err, -ESRCH, "the task has no running Docker container");
+    }
+    out->pid = c->machine.pid;
+    (void)snprintf(out->cgroup, sizeof(out->cgroup), "%.127s", c->machine.id);
+    return 0;
 }
 
 static int open_terminal(void *instance,
@@ -205,25 +235,20 @@ static void on_rehearsed(void *arg,
     free(a);
 }
 
-static int prepare_launch(void *instance,
-                          const struct mu_container_spec *spec,
-                          mu_status_cb cb,
-                          void *arg,
-                          struct mu_error *err)
+static int rehearse(void *instance,
+                    const struct mu_container_spec *spec,
+                    mu_status_cb cb,
+                    void *arg,
+                    struct mu_error *err)
 {
-    if (!plug_is_rehearsal(spec->task)) {
-        return dkr_ahead_begin(instance, spec, cb, arg, err);
-    }
     struct answer_later *a = plug_alloc(sizeof(*a));
     *a = (struct answer_later){.cb = cb, .arg = arg};
-    int rc = launch(instance, spec, on_rehearsed, a, err);
+    int rc = check_engine(instance, err);
+    rc = rc < 0 ? rc : dkr_container_launch(instance, spec, true, on_rehearsed, a, err);
     if (rc < 0) {
         free(a);
-        return rc;
     }
-    /* The machine gets its first event in the next loop iteration. */
-    dkr_container_find(instance, spec->id.s)->machine.is_rehearsal = true;
-    return 0;
+    return rc;
 }
 
 enum { PING_PAUSE_MS = 3000, PING_TIMEOUT_MS = 15000 };
@@ -255,6 +280,16 @@ static uint32_t kinds(void *instance)
     return has_failed ? 0u : MU_RUNS_DOCKER;
 }
 
+static uint32_t abilities(void *instance)
+{
+    const struct dkr_instance *in = instance;
+    /* If it trusts its tasks, the engine gets the subpaths themselves, and follows links.
+     */
+    return PLUG_FIRST_ABILITIES | PLUG_SETTING_ABILITIES | MU_CONTAINERIZER_EXEC_OPTIONS |
+           MU_CONTAINERIZER_KEEPS_LOGS |
+           (in->guards_host ? 0u : MU_CONTAINERIZER_OPENS_SUBPATHS);
+}
+
 const struct mu_containerizer_ops dkr_ops = {
     .struct_size = sizeof(dkr_ops),
     .listen = set_listener,
@@ -277,6 +312,14 @@ const struct mu_containerizer_ops dkr_ops = {
     .terminal_pause = dkr_terminal_pause,
     .terminal_resize = dkr_terminal_resize,
     .terminal_close = dkr_terminal_close,
-    .prepare = prepare_launch,
+    .prepare = dkr_ahead_begin,
     .resolve = dkr_ahead_resolve,
+    .abilities = abilities,
+    .attach = dkr_client_attach,
+    .find_process = find_process,
+    .inspect = dkr_inspect,
+    .inspect_end = dkr_inspect_end,
+    .inspect_progress = dkr_inspect_progress,
+    .rehearse = rehearse,
+    .directories = dkr_dirs_list,
 };

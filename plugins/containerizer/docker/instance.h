@@ -4,7 +4,6 @@
 
 #include <muster/kind/containerizer.h>
 
-#include "containers/images/questions.h"
 #include "engine/engine.h"
 #include "images/pulls.h"
 #include "kit/jobs.h"
@@ -42,9 +41,8 @@ struct dkr_instance {
     uint64_t next_ping_ms; /* UINT64_MAX while a ping is under way */
     struct dkr_images *images;
     struct dkr_image_gc *image_gc;
-    struct dkr_ahead *aheads;        /* images/ahead.c */
-    struct plug_questions questions; /* images/facts.c */
-    struct mu_strings dirs;          /* images/dirs.c */
+    struct dkr_ahead *aheads; /* images/ahead.c */
+    struct mu_strings dirs;   /* images/dirs.c */
     bool has_asked_dirs;
     struct dkr_self_test *self_test; /* NULL: --no-docker_self_test */
 

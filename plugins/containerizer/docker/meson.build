@@ -10,7 +10,6 @@ dkr_pure_sources = files(
     'images/pulled.c',
     'output/demux.c',
     'self_test/findings.c',
-    'settings/hooks.c',
     'settings/spec.c',
 )
 dkr_codec_sources = files(
@@ -45,7 +44,6 @@ dkr_driver_sources = dkr_log_files + files(
     'container/usage.c',
     'containerizer.c',
     'engine/engine.c',
-    'entrance.c',
     'exec/attach.c',
     'exec/detached.c',
     'exec/driver.c',

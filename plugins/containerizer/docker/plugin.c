@@ -27,14 +27,11 @@
 #include "containers/docker/text.h"
 #include "containers/images/credentials.h"
 #include "engine/engine.h"
-#include "entrance.h"
 #include "exec/driver.h"
 #include "images/ahead.h"
 #include "images/dirs.h"
-#include "images/facts.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
-#include "interfaces/image_facts.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "self_test/run.h"
@@ -274,7 +271,6 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     dkr_orphans_stop(in);
     dkr_image_gc_stop(in->image_gc);
     dkr_ahead_cancel(in, NULL);
-    dkr_facts_stop(in);
     dkr_self_test_stop(in->self_test);
     dkr_stops_end(in);
     dkr_containers_stop(in);
@@ -308,16 +304,9 @@ static void dkr_destroy(void *instance)
     }
 }
 
-static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask,
-                                                    dkr_facts_refresh, dkr_facts_pull};
-static const struct plug_engine_dirs_calls dirs_calls = {sizeof(dirs_calls),
-                                                         dkr_dirs_each};
 static const struct mu_interface dkr_offers[] = {
-    {PLUG_ENTRANCE_INTERFACE, &dkr_entrance_calls},
-    {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls},
     {PLUG_ENGINE_NETWORK_INTERFACE, &dkr_private_engine_calls},
     {PLUG_ENGINE_TEST_INTERFACE, &dkr_self_test_calls},
-    {PLUG_FACTS_INTERFACE, &facts_calls},
     {0}};
 
 MU_PLUGIN_DEFINE(containerizer_docker) = {

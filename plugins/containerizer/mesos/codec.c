@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "apps/app_of_task.h"
 #include "cgroups/limits.h"
+#include "containers/docker/host_settings.h"
 #include "containers/oom.h"
+#include "helper/subpath_mark.h"
+#include "kit/alloc.h"
 #include "rootfs/rootfs.h"
 
 /* Write the directories of a program that runs in an image: the path of the sandbox
@@ -203,15 +205,31 @@ static void put_oom_score(const struct mu_task_info *t, struct nat_out *out)
     nat_out_text(out, NAT_KEY_OOM_SCORE, text);
 }
 
-static void put_volumes(const struct mu_volumes *volumes, struct nat_out *out)
+char *nat_encode_source(const char *path, const char *subpath)
 {
-    for (size_t i = 0; i < volumes->count; i++) {
-        const struct mu_volume *v = &volumes->v[i];
+    mu_auto_free char *plain = plug_strdup(path);
+    /* Only the next line may make a mark. */
+    for (char *at = plain; (at = strstr(at, NAT_SUBPATH_MARK)) != NULL;) {
+        const char *rest = at + strspn(at, "/");
+        memmove(at + 1, rest, strlen(rest) + 1);
+    }
+    return subpath != NULL ? plug_format("%s" NAT_SUBPATH_MARK "%s", plain, subpath)
+                           : mu_steal(&plain);
+}
+
+static void put_volumes(const struct mu_task_info *task, struct nat_out *out)
+{
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        const struct mu_volume *v = &task->container.volumes.v[i];
+        const struct mu_pair *subpath = mu_task_subpath(task, i);
         uint8_t read_only = v->read_only;
         /* A volume without a host path is a directory of the sandbox with the same
          * name. */
         const char *host = v->host_path != NULL ? v->host_path : v->container_path;
-        nat_out_pair(out, NAT_KEY_VOLUME, &read_only, host, v->container_path);
+        mu_auto_free char *source = subpath != NULL
+                                        ? nat_encode_source(subpath->key, subpath->value)
+                                        : nat_encode_source(host, NULL);
+        nat_out_pair(out, NAT_KEY_VOLUME, &read_only, source, v->container_path);
     }
 }
 
@@ -232,8 +250,9 @@ static void put_time_limit(const struct mu_task_info *t, struct nat_out *out)
 {
     enum { HEAD_START_MS = 2000 };
     if (t->max_completion_ms > 0) {
+        DKR_AUTO_CONDUCT(conduct, t);
         nat_out_u64(out, NAT_KEY_TIMEOUT_MS, t->max_completion_ms + HEAD_START_MS);
-        nat_out_u64(out, NAT_KEY_GRACE_MS, plug_limit_grace_ms(t));
+        nat_out_u64(out, NAT_KEY_GRACE_MS, conduct->limit_grace_ms);
     }
 }
 
@@ -272,7 +291,7 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
     put_groups(l, out);
     if (l->docker_limits == NULL) {
         put_oom_score(l->task, out);
-        put_volumes(&l->task->container.volumes, out);
+        put_volumes(l->task, out);
     }
     if (l->rootfs != NULL) {
         put_image(l, out);

@@ -26,7 +26,7 @@ struct nat_launch {
     const char *resolvers;   /* see NAT_KEY_RESOLVERS; NULL: none */
     /* For the type DOCKER: its limits. The frame then lacks its mounts and its OOM score,
      * and is not ended. NULL for other containers. */
-    const struct dkr_limits *docker_limits;
+    const struct mu_container_limits *docker_limits;
     uint32_t window; /* see NAT_KEY_WINDOW; 0: the task decides */
     const struct plug_user *user;
     const struct nat_layout *layout;
@@ -81,5 +81,8 @@ struct nat_message {
 /* Returns false if the frame is damaged or of an unknown type. Callers skip such
  * frames. */
 bool nat_codec_message(const struct nat_frame *frame, struct nat_message *out);
+/* The source of a mount as the helper reads it (helper/subpath_mark.h). `subpath` may be
+ * NULL. The caller frees the result. */
+char *nat_encode_source(const char *path, const char *subpath);
 
 #endif

@@ -1,7 +1,9 @@
 #include "containerizer.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,13 +15,18 @@
 #include "container/network.h"
 #include "container/recovery.h"
 #include "container/supervisor.h"
-#include "containers/docker/describe.h"
+#include "containers/abilities.h"
+#include "containers/docker/host_settings.h"
+#include "docker_type/client.h"
 #include "docker_type/confinement.h"
 #include "exec/attach.h"
 #include "exec/exec.h"
+#include "helper/spec.h"
 #include "images/ahead.h"
+#include "images/facts.h"
 #include "images/images.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "kit/jobs.h"
 #include "rights.h"
 #include "rootfs/rootfs.h"
@@ -304,8 +311,8 @@ static int containerizer_update(void *instance,
     q->status_cb = cb;
     q->cpus_limit_milli = mu_resources_scalar(resources, "cpus");
     if (c->docker != NULL) {
-        struct dkr_limits limits = {0};
-        dkr_describe_limits(resources, NULL, n->limits.has_quota, &limits);
+        struct mu_container_limits limits = {0};
+        mu_container_describe_limits(resources, NULL, n->limits.has_quota, &limits);
         if (n->limits.has_swap_limit) {
             limits.memory_and_swap_bytes = limits.memory_bytes;
         }
@@ -374,8 +381,39 @@ static int containerizer_exec(void *instance,
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "the agent's flags no longer allow the container's settings");
     }
-    return nat_exec_begin(c, spec, &(struct nat_exec_options){0}, events, arg, out_exec,
-                          err);
+    if (c->docker == NULL &&
+        (spec->user != NULL || spec->workdir != NULL || spec->detaches)) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "these options need a container of the type DOCKER");
+    }
+    return nat_exec_begin(c, spec, events, arg, out_exec, err);
+}
+
+static int containerizer_find_process(void *instance,
+                                      const struct mu_container_id *id,
+                                      struct mu_container_process *out,
+                                      struct mu_error *err)
+{
+    const struct nat_container *c = find_running(instance, id, err);
+    if (c == NULL) {
+        return -ESRCH;
+    }
+    /* Each cgroup of the container has its id as the name. */
+    (void)snprintf(out->cgroup, sizeof(out->cgroup), "%.127s", c->id.s);
+    out->has_supervisor = true;
+    mu_auto_free char *buf = NULL;
+    struct nat_frame frame;
+    struct nat_spec record;
+    struct nat_fault fault;
+    /* Only a container of the type DOCKER has this record. */
+    int dir = open(c->state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir >= 0 && nat_state_read(dir, NAT_FIRST_NAME, &buf, &frame) == 0 &&
+        nat_spec_decode(&frame, &record, &fault) == 0) {
+        out->pid = record.pid;
+        nat_spec_release(&record);
+    }
+    plug_close(dir);
+    return 0;
 }
 
 static int containerizer_attach(void *instance,
@@ -429,7 +467,9 @@ static uint32_t containerizer_kinds(void *instance)
 static uint32_t containerizer_abilities(void *instance)
 {
     const struct nat_instance *n = instance;
-    return MU_CONTAINERIZER_EXEC |
+    return MU_CONTAINERIZER_EXEC | (PLUG_SETTING_ABILITIES & ~(uint32_t)PLUG_OF_ENGINE) |
+           MU_CONTAINERIZER_EXEC_OPTIONS | MU_CONTAINERIZER_NESTING |
+           MU_CONTAINERIZER_OPENS_SUBPATHS | MU_CONTAINERIZER_KEEPS_LOGS |
            (n->has_namespaces ? MU_CONTAINERIZER_PRIVATE_NETWORK : 0u);
 }
 
@@ -459,4 +499,11 @@ const struct mu_containerizer_ops nat_ops = {
     .prepare = nat_ahead_begin,
     .resolve = nat_ahead_resolve,
     .abilities = containerizer_abilities,
+    .attach = nat_client_attach,
+    .find_process = containerizer_find_process,
+    .inspect = nat_inspect,
+    .inspect_end = nat_inspect_end,
+    .inspect_progress = nat_inspect_progress,
+    .rehearse = nat_rehearse,
+    .directories = nat_list_directories,
 };

@@ -18,7 +18,6 @@
 #include "cgroups/limits.h"
 #include "confine/confine.h"
 #include "container/machine.h"
-#include "containers/images/questions.h"
 #include "kit/jobs.h"
 #include "nursery_client.h"
 #include "user.h"
@@ -82,8 +81,7 @@ struct nat_instance {
     struct nat_container *buckets[NAT_BUCKETS]; /* container/container.c */
     struct nat_recovery *recovery;              /* NULL: no recovery is running */
     struct nat_images *images;
-    struct nat_ahead *aheads;        /* images/ahead.c */
-    struct plug_questions questions; /* images/facts.c */
+    struct nat_ahead *aheads; /* images/ahead.c */
     /* Whether the programs for images are installed, and when to look again. */
     bool has_image_tools;
     bool can_confine; /* the type DOCKER, as of the same look */

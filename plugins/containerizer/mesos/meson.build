@@ -44,7 +44,6 @@ native_sources = native_shared_sources + files(
     'docker_type/apparmor.c',
     'docker_type/client.c',
     'docker_type/confinement.c',
-    'docker_type/entrance.c',
     'docker_type/launch.c',
     'docker_type/name_files.c',
     'docker_type/preparation.c',

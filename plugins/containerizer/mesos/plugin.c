@@ -17,10 +17,8 @@
 #include "containers/containerizer_flags.h"
 #include "docker_type/client.h"
 #include "docker_type/confinement.h"
-#include "docker_type/entrance.h"
 #include "exec/exec.h"
 #include "images/ahead.h"
-#include "images/facts.h"
 #include "images/images.h"
 #include "images/program_calls.h"
 #include "kit/alloc.h"
@@ -324,7 +322,6 @@ static void stop(void *instance, mu_cb stopped_cb, void *arg)
     nat_execs_stop(n);
     nat_networks_stop(n->networks);
     nat_ahead_cancel(n, NULL);
-    nat_facts_stop(n);
     nat_images_stop(n->images);
     if (n->is_started) {
         plug_jobs_begin(&n->jobs);
@@ -355,14 +352,6 @@ static void destroy(void *instance)
     free(n);
 }
 
-static const struct mu_interface interfaces[] = {
-    {PLUG_ENTRANCE_INTERFACE, &nat_entrance_calls},
-    {PLUG_ENGINE_DIRS_INTERFACE, &nat_dirs_calls},
-    {PLUG_FACTS_INTERFACE, &nat_facts_calls},
-    {PLUG_NATIVE_FACTS_INTERFACE, &nat_facts_calls},
-    {0},
-};
-
 MU_PLUGIN_DEFINE(containerizer_mesos) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_CONTAINERIZER,
@@ -375,6 +364,5 @@ MU_PLUGIN_DEFINE(containerizer_mesos) = {
     .start = start,
     .stop = stop,
     .destroy = destroy,
-    .interfaces = interfaces,
     .traits = MU_TRAIT_CONFINES | MU_TRAIT_DOCKER_FALLBACK,
 };

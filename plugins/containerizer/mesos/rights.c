@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "confine/capabilities.h"
+#include "containers/docker/host_settings.h"
 #include "containers/linux_info.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -40,12 +41,10 @@ asker(const struct mu_task_info *task, const char *key, const char *other)
                : group_of(task);
 }
 
-/* A pod has the label on its executor. */
 bool nat_rights_are_as_in_docker(const struct mu_task_info *task)
 {
-    return mu_pairs_get(&task->labels, PLUG_LABEL_CONFINED) != NULL ||
-           (group_of(task) != &no_wishes &&
-            mu_pairs_get(&task->executor->labels, PLUG_LABEL_CONFINED) != NULL);
+    DKR_AUTO_CONDUCT(conduct, task);
+    return conduct->is_confined;
 }
 
 bool nat_rights_name_profile(const struct mu_task_info *task)

@@ -29,7 +29,7 @@ MU_NODISCARD int nat_rights_find(const struct nat_confine *flags,
                                  struct nat_rights *out,
                                  struct mu_error *err);
 
-/* Return true if the task or its group has PLUG_LABEL_CONFINED. */
+/* Return true if the task has `is_confined`. */
 bool nat_rights_are_as_in_docker(const struct mu_task_info *task);
 /* Return true if the task or its group asks for a seccomp profile, or for none. */
 bool nat_rights_name_profile(const struct mu_task_info *task);

@@ -127,7 +127,7 @@ PLUG_SHAPE(TARGET_STATE, TARGET_STATE_FIELDS);
 /* ---- steps (agent/README.md) ---- */
 
 #define VOLUME_USER_FIELDS(F) \
-    F(TEXT, task) F(TEXT, container) F(TEXT, containerizer) F(NUMBER, pid)
+    F(TEXT, task) F(TEXT, container) F(TEXT, cgroup) F(FLAG, hasSupervisor) F(NUMBER, pid)
 PLUG_SHAPE(VOLUME_USER, VOLUME_USER_FIELDS);
 
 #define GRAFT_FIELDS(F) F(TEXT, from) F(TEXT, to) F(TEXT, path)

@@ -10,6 +10,7 @@
 #include "apps/moves.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
+#include "containers/abilities.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "system/file.h"
@@ -183,11 +184,10 @@ static bool has_method(const struct mu_containerizer_ops *ops, bool asks_for_dig
     return asks_for_digest ? ops->resolve != NULL : ops->prepare != NULL;
 }
 
-/* The label is no part of the ABI, so another containerizer only judges the task. */
+/* Without the method, the containerizer only judges the task. */
 static bool can_rehearse(const struct agent_containerizer *by)
 {
-    return has_method(by->ops, false) &&
-           (strcmp(by->name, "docker") == 0 || strcmp(by->name, "mesos") == 0);
+    return (plug_abilities_of(by->ops, by->instance) & MU_CONTAINERIZER_REHEARSE) != 0;
 }
 
 static struct mu_container_spec spec_of_task(const struct preparation *p)

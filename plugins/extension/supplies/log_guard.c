@@ -51,7 +51,7 @@ uint64_t sup_logs_measure(const char *sandbox, dev_t device)
 
 /* A task controls its sandbox, and a pod's task can replace a sandbox of the pod. Neither
  * may lead root to a file outside. */
-static int open_log(const char *sandbox, const char *task_id, const char *stream)
+int sup_log_open(const char *sandbox, const char *task_id, const char *stream)
 {
     mu_auto_free char *tail = plug_format("/tasks/%s", task_id);
     const char *in_pod = strstr(sandbox, tail);
@@ -65,7 +65,7 @@ static int open_log(const char *sandbox, const char *task_id, const char *stream
 static uint64_t cut_log(const struct mu_pair *sandbox, const char *stream, uint64_t keep)
 {
     struct stat st;
-    int fd = open_log(sandbox->key, sandbox->value, stream);
+    int fd = sup_log_open(sandbox->key, sandbox->value, stream);
     /* A second link may belong to a volume. */
     bool is_log =
         fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1;

@@ -33,6 +33,8 @@ void sup_log_guard_release(struct sup_log_guard *g);
 
 /* Add the sandbox (the key) and the id (the value) of each task that the agent knows. */
 void sup_logs_list(const struct mu_core *core, struct mu_pairs *out_sandboxes);
+/* Open the stream of a task for writing, or return a negative value. On a worker. */
+int sup_log_open(const char *sandbox, const char *task_id, const char *stream);
 /* Return the disk space of a sandbox's logs on this device. Call it on a worker. */
 uint64_t sup_logs_measure(const char *sandbox, dev_t device);
 /* Return the greatest size that logs of these sizes may keep, so that shortage_bytes

@@ -2,7 +2,7 @@
 #include "places.h"
 
 #include "codec.h"
-#include "interfaces/supplies.h"
+#include "interfaces/containerizers.h"
 #include "kit/alloc.h"
 #include "views/free_space.h"
 
@@ -40,9 +40,19 @@ static void on_own_agent(void *out, const void *row)
     }
 }
 
-static void on_engine_dir(void *out, const char *dir)
+static void add_runtime_dirs(const struct mu_host *host, struct mu_pairs *out)
 {
-    add_place(out, dir, "Docker");
+    struct mu_strings dirs = {0};
+    struct plug_containerizer c;
+    for (size_t i = 0; plug_containerizer_at(host, i, &c); i++) {
+        if ((c.abilities & MU_CONTAINERIZER_DIRECTORIES) != 0) {
+            c.ops->directories(c.instance, &dirs);
+        }
+    }
+    for (size_t i = 0; i < dirs.count; i++) {
+        add_place(out, dirs.v[i], "Docker");
+    }
+    mu_strings_release(&dirs);
 }
 
 static void add_flag_dirs(struct mu_pairs *out, const struct mu_core *core)
@@ -74,12 +84,7 @@ void sup_places_find(const struct mu_host *host,
     /* In a process without an agent, the agent's views fail and add nothing. */
     (void)core->query(core, MU_Q_LOCAL_AGENT, NULL, on_own_agent, out);
     add_work_dir(out, host->work_dir(host));
-    void *instance;
-    const struct plug_engine_dirs_calls *engine =
-        host->find_interface(host, PLUG_ENGINE_DIRS_INTERFACE, &instance);
-    if (engine != NULL) {
-        engine->each(instance, on_engine_dir, out);
-    }
+    add_runtime_dirs(host, out);
     /* ZooKeeper does not tell its clients where it writes. These are the directories of
      * Muster's own server and of Debian's. */
     if ((roles & MU_ROLE_MASTER) != 0 && mu_core_flag(core, "zk").is_set) {

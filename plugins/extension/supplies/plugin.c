@@ -2,6 +2,7 @@
 #include <muster/kind/extension.h>
 
 #include "codec.h"
+#include "containers/containerizer_flags.h"
 #include "disk_probe.h"
 #include "interfaces/fitness.h"
 #include "interfaces/supplies.h"
@@ -11,6 +12,7 @@
 #include "kit/hops.h"
 #include "kit/openapi.h"
 #include "log_guard.h"
+#include "log_keeper.h"
 #include "members.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
@@ -24,6 +26,7 @@ struct supplies {
     struct sup_members members;
     struct sup_probe probe;
     struct sup_log_guard guard;
+    struct sup_log_keeper keeper;
     struct sup_reserve reserve;
     struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
     bool has_rules;                 /* a flag for masters was given */
@@ -166,6 +169,7 @@ static const struct mu_flag supplies_flags[] = {
      "For masters: report a problem this long before a host or CA certificate expires. "
      "With 0secs, the notice period is a twelfth of the certificate's lifetime, but at "
      "least 14 and at most 90 days."},
+    PLUG_FLAG_OUTPUT_MAX,
     {"interval", MU_FLAG_DURATION, 0, "10secs", NULL,
      "For masters: how often to check each host's disks, memory and certificates."},
     {0},
@@ -191,6 +195,11 @@ static int supplies_create(const struct mu_host *host,
         return mu_fail(err, MU_E_INVALID,
                        "--supplies_interval must be from 100ms to 1hrs");
     }
+    uint64_t log_bytes = 0;
+    int rc = plug_output_max(values, &log_bytes, err);
+    if (rc < 0) {
+        return rc;
+    }
     uint64_t timeout_ms = mu_flags_duration_ms(values, "disk_timeout");
     if (timeout_ms != 0 && (timeout_ms < 1000 || timeout_ms > UINT64_C(3600000))) {
         return mu_fail(err, MU_E_INVALID,
@@ -199,7 +208,8 @@ static int supplies_create(const struct mu_host *host,
     struct supplies *s = PLUG_NEW(struct supplies);
     s->host = host;
     s->jobs.host = host;
-    s->guard.jobs = &s->jobs;
+    s->guard.jobs = s->keeper.jobs = &s->jobs;
+    s->keeper.max_bytes = log_bytes;
     s->reserve.jobs = &s->jobs;
     s->probe = (struct sup_probe){.calls = {host, .jobs = &s->jobs},
                                   .stall.timeout_ms = timeout_ms};
@@ -231,7 +241,7 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     s->meter.core = core;
     s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
     s->probe.calls.core = core;
-    s->guard.core = core;
+    s->guard.core = s->keeper.core = core;
     s->reserve.core = core;
     s->probe.is_master = (roles & MU_ROLE_MASTER) != 0;
     plug_routes_init(&s->routes, s->host, core, roles);
@@ -261,6 +271,7 @@ static int supplies_start(void *instance, struct mu_error *err)
     if (rc == 0) {
         sup_probe_start(&s->probe);
         sup_log_guard_start(&s->guard);
+        sup_log_keeper_start(&s->keeper);
     }
     if (rc == 0 && (s->meter.roles & MU_ROLE_MASTER) != 0) {
         sup_members_start(&s->members);
@@ -276,6 +287,7 @@ static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
     sup_members_stop(&s->members);
     sup_probe_stop(&s->probe);
     sup_log_guard_stop(&s->guard);
+    sup_log_keeper_stop(&s->keeper);
     plug_jobs_wait(&s->jobs, stopped_cb, arg);
 }
 

@@ -7,8 +7,7 @@
 
 #include "base/alloc.h"
 
-const struct dkr_spec_options docker_options = {
-    .common = {.sandbox_directory = "/mnt/mesos/sandbox", .api_version = 141}};
+const struct dkr_spec_options docker_options = {.common.options = {.api_version = 141}};
 
 void docker_task_open(struct docker_task *t)
 {
@@ -48,7 +47,7 @@ static char *dump(const json_t *value)
                : json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
 }
 
-char *docker_fields_json(const struct dkr_fields *f)
+char *docker_fields_json(const struct mu_engine_fields *f)
 {
     struct mu_error err;
     char *text = NULL;

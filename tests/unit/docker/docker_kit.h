@@ -37,7 +37,7 @@ char *docker_task_body(const struct docker_task *t,
 extern const struct dkr_spec_options docker_options;
 
 /* The fields as JSON, sorted by key. The caller frees it. */
-char *docker_fields_json(const struct dkr_fields *f);
+char *docker_fields_json(const struct mu_engine_fields *f);
 /* The member of a JSON object at a path with dots ("a.b"), as compact JSON. "" if it does
  * not exist. The caller frees it. */
 char *docker_json_member(const char *json, const char *path);

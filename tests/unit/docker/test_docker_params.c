@@ -5,10 +5,9 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "containers/docker/engine_only.h"
+#include "containers/docker/needs.h"
 #include "containers/docker/params.h"
 #include "containers/docker_options.h"
-#include "settings/hooks.h"
 
 #define NET "mynet"
 
@@ -19,8 +18,8 @@ struct param_case {
 
 static char *apply(const struct mu_pairs *params, const char *network, unsigned api)
 {
-    struct dkr_fields fields = {0};
-    struct dkr_description d = {0};
+    struct mu_engine_fields fields = {0};
+    struct mu_container_description d = {0};
     struct dkr_params_target target = {
         .description = &d, .network = network, .api_version = api};
     struct mu_error err;
@@ -28,7 +27,7 @@ static char *apply(const struct mu_pairs *params, const char *network, unsigned 
     if (dkr_params_apply(params, &target, &err) < 0) {
         text = mu_xasprintf("error: %s", err.text);
     } else {
-        dkr_spec_encode(&d, NULL, api, &fields);
+        dkr_spec_encode(&d, api, &fields);
         text = docker_fields_json(&fields);
     }
     dkr_description_release(&d);
@@ -394,7 +393,7 @@ static void repeated_options_append_or_the_last_one_wins(void **state)
 static void options_without_effect_are_listed_as_ignored(void **state)
 {
     struct mu_pairs params = {0};
-    struct dkr_description d = {0};
+    struct mu_container_description d = {0};
     struct dkr_params_target target = {
         .description = &d, .network = "bridge", .api_version = 141};
     (void)state;
@@ -418,7 +417,7 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
     for (size_t i = 0; dkr_params_names(i) != NULL; i++) {
         mu_auto_free char *names = mu_xstrdup(dkr_params_names(i));
         for (char *rest = names, *name; (name = strsep(&rest, " ")) != NULL;) {
-            struct dkr_description d = {0};
+            struct mu_container_description d = {0};
             struct dkr_params_target target = {
                 .description = &d, .network = NET, .api_version = 141};
             struct mu_pairs params = {0};
@@ -440,31 +439,6 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
     /* The lists have no other names. */
     assert_int_equal(listed_bytes + 3,
                      strlen(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_OWN PLUG_OPTIONS_IGNORED));
-}
-
-static void each_hook_gets_only_its_own_parameters(void **state)
-{
-    static const char *const given[][2] = {
-        {"hook", "pre-stop"},        {"hook-arg", "a"}, {"hook", "post-start"},
-        {"hook-privileged", "true"}, {"hook-arg", "b"}, {"hook-arg", "c"},
-        {"hook", "post-start"},      {"hook-user", "0"}};
-    struct mu_pairs params = {0};
-    struct dkr_fields fields = {0};
-    struct mu_error err;
-    (void)state;
-    for (size_t i = 0; i < MU_COUNT_OF(given); i++) {
-        mu_pairs_add(&params, given[i][0], given[i][1]);
-    }
-    assert_string_equal(dkr_hook_find(&params, DKR_POST_START, 1, &fields), "b");
-    mu_auto_free char *text = docker_fields_json(&fields);
-    assert_non_null(strstr(text, "\"Privileged\":true"));
-    assert_non_null(strstr(text, "\"Cmd\":[\"c\"]"));
-    assert_int_equal(fields.count, 2);
-    assert_null(dkr_hook_find(&params, DKR_PRE_STOP, 2, NULL));
-    assert_int_equal(dkr_hooks_check(&params, &err), MU_E_INVALID);
-    assert_non_null(strstr(err.text, "needs a 'hook-arg'"));
-    dkr_fields_release(&fields);
-    mu_pairs_release(&params);
 }
 
 static void settings_that_need_an_engine_are_named_without_secrets(void **state)
@@ -548,12 +522,15 @@ static void the_log_options_limit_the_logs_in_the_sandbox(void **state)
     };
     (void)state;
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
-        struct mu_pairs list = {0};
-        mu_pairs_add(&list, "log-opt", rows[i].size);
-        mu_pairs_add(&list, "--log-opt", rows[i].files);
-        mu_pairs_add(&list, "log-driver", rows[i].driver);
-        assert_int_equal(dkr_params_output_max(&list, rows[i].host_max), rows[i].max);
-        mu_pairs_release(&list);
+        struct mu_task_info *task = mu_task_info_create();
+        struct mu_pairs *list = &task->container.parameters;
+        task->container.type = MU_CONTAINER_DOCKER;
+        mu_pairs_add(list, "log-opt", rows[i].size);
+        mu_pairs_add(list, "--log-opt", rows[i].files);
+        mu_pairs_add(list, "log-driver", rows[i].driver);
+        DKR_AUTO_CONDUCT(conduct, task);
+        assert_int_equal(dkr_output_max(conduct, rows[i].host_max), rows[i].max);
+        mu_task_info_unref(task);
     }
 }
 
@@ -563,7 +540,6 @@ int main(void)
         cmocka_unit_test(the_log_options_limit_the_logs_in_the_sandbox),
         cmocka_unit_test(settings_that_need_an_engine_are_named_without_secrets),
         cmocka_unit_test(a_network_of_docker_and_its_socket_need_an_engine),
-        cmocka_unit_test(each_hook_gets_only_its_own_parameters),
         cmocka_unit_test(simple_options_set_their_field),
         cmocka_unit_test(options_for_limits_and_privileges_set_their_field),
         cmocka_unit_test(options_with_a_syntax_of_their_own_are_parsed),

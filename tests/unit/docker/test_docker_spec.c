@@ -174,7 +174,7 @@ static void tiny_resources_are_raised_to_the_minimum_limits(void **state)
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
     struct mu_error err;
-    cfs.common.enable_cfs = true;
+    cfs.common.options.limits_cpus = true;
     mu_resources_release(&t->task->resources);
     assert_int_equal(
         mu_resources_parse("cpus:0.001;mem:1", "*", &t->task->resources, &err), 0);
@@ -193,7 +193,7 @@ static void the_cpus_parameter_replaces_the_cpu_quota(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
-    cfs.common.enable_cfs = true;
+    cfs.common.options.limits_cpus = true;
     mu_pairs_add(&t->task->container.parameters, "cpus", "2");
     mu_auto_free char *body = docker_task_body(t, &cfs);
     mu_auto_free char *quota = docker_json_member(body, "HostConfig.CpuQuota");
@@ -280,8 +280,8 @@ static void the_name_server_of_a_task_yields_to_parameters_and_the_flag(void **s
     static const struct {
         const char *key, *value, *has, *lacks;
     } cases[] = {
-        {"network", "host", "\"Dns\":[\"10.0.0.9\"],\"DnsSearch\":[\"ours\"]",
-         "10.0.0.2"},
+        {"network", "host", "\"Dns\":[\"10.0.0.9\"]", "10.0.0.2"},
+        {"network", "host", "\"DnsSearch\":[\"ours\"", "10.0.0.2"},
         {"network", "bridge", "\"Dns\":[\"10.0.0.9\"]", "10.0.0.2"},
         {"network", "shop", "\"Dns\":[\"10.0.0.2\"]", "ours"},
         {"network", "none", "\"NetworkMode\"", "Dns"},
@@ -290,11 +290,9 @@ static void the_name_server_of_a_task_yields_to_parameters_and_the_flag(void **s
         {"dns-search", "own", "\"Dns\":[\"10.0.0.9\"]", "ours"},
     };
     struct docker_task *t = *state;
-    struct plug_dns dns = {0};
-    mu_strings_add(&dns.nameservers, "10.0.0.9");
-    mu_strings_add(&dns.search, "ours");
+    set_text(&t->task->name_server, "10.0.0.9");
+    set_text(&t->task->search_domains, "ours");
     struct dkr_spec_options options = docker_options;
-    options.common.task_dns = &dns;
     options.common.dns =
         "{\"docker\":[{\"network_mode\":\"USER\",\"dns\":{\"nameservers\":["
         "\"10.0.0.2\"]}}]}";
@@ -306,7 +304,6 @@ static void the_name_server_of_a_task_yields_to_parameters_and_the_flag(void **s
         assert_non_null(strstr(body, cases[i].has));
         assert_null(strstr(body, cases[i].lacks));
     }
-    plug_dns_release(&dns);
 }
 
 static void a_hostname_is_refused_with_the_hosts_network(void **state)
@@ -367,7 +364,7 @@ static void an_old_engine_gets_the_sandbox_as_a_bind(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options old = docker_options;
-    old.common.api_version = 124;
+    old.common.options.api_version = 124;
     mu_auto_free char *body = docker_task_body(t, &old);
     mu_auto_free char *binds = docker_json_member(body, "HostConfig.Binds");
     assert_string_equal(binds, "[\"/sandboxes/one:/mnt/mesos/sandbox:rw\"]");
@@ -404,14 +401,14 @@ static void the_tty_parameter_sets_has_tty(void **state)
     struct mu_error err;
     mu_pairs_add(&t->task->container.parameters, "tty", "true");
     assert_int_equal(dkr_spec_build(&t->spec, &docker_options, &spec, &err), 0);
-    assert_true(spec.description.has_tty.is_on);
+    assert_true(spec.description->has_tty.is_on);
     dkr_spec_release(&spec);
 }
 
 static void an_update_request_contains_only_the_limits(void **state)
 {
     struct docker_task *t = *state;
-    struct dkr_fields fields = {0};
+    struct mu_engine_fields fields = {0};
     struct mu_error err;
     char *body = NULL;
     dkr_spec_limits(&t->task->resources, NULL, false, &fields);
@@ -439,7 +436,7 @@ static void the_limits_of_a_task_become_the_hard_limits_of_the_container(void **
          "{\"CpuShares\":307,\"MemoryReservation\":209715200}"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct dkr_fields fields = {0};
+        struct mu_engine_fields fields = {0};
         char *body = NULL;
         dkr_spec_limits(&t->task->resources, &cases[i].limits, cases[i].enable_cfs,
                         &fields);

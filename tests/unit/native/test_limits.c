@@ -318,7 +318,8 @@ static void a_process_limit_is_set_only_with_its_controller(void **state)
         struct mu_buf missing;
         struct mu_pairs out = {0};
         detect(&l, &missing);
-        nat_limits_make_docker(&l, "x", &(struct dkr_limits){.pids.value = 9}, &out);
+        nat_limits_make_docker(&l, "x", &(struct mu_container_limits){.pids.value = 9},
+                               &out);
         assert_int_equal(out.count, has);
         assert_int_equal(strstr(mu_buf_str(&missing), "process limits") == NULL, has);
         mu_pairs_release(&out);

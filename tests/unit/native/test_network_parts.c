@@ -398,7 +398,7 @@ static void the_hosts_domains_and_options_follow_those_of_the_task(void **state)
         {"a\nnameserver 10.0.0.3", "search \xff b", "host", "a b|ndots:1|"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
-        struct plug_dns dns;
+        struct mu_dns dns;
         struct mu_buf out;
         mu_buf_init(&out, 256);
         plug_task_dns_merge("10.0.0.1", cases[i].search, cases[i].host_conf,
@@ -430,7 +430,7 @@ static void the_search_list_fits_into_a_line_of_musl(void **state)
         {D238 ".muster a.muster muster", "search x", "a.muster muster x|", 1},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
-        struct plug_dns dns;
+        struct mu_dns dns;
         MU_AUTO_BUF(out, 1024);
         assert_int_equal(plug_task_dns_merge("10.0.0.1", cases[i].search,
                                              cases[i].host_conf, "host", &dns),

@@ -191,6 +191,21 @@ static bool is_there(const struct test_host *th, const char *path)
     return access(full, F_OK) == 0;
 }
 
+/* Write the host path of each subpath as VOLUME|BELOW. */
+static void mark_subpaths(struct mu_task_info *t)
+{
+    for (size_t i = 0; i < t->container.volumes.count; i++) {
+        const struct mu_pair *subpath = mu_task_subpath(t, i);
+        char *path = t->container.volumes.v[i].host_path;
+        if (subpath != NULL) {
+            mu_auto_free char *joined =
+                mu_xasprintf("%s/%s", subpath->key, subpath->value);
+            assert_string_equal(path, joined);
+            path[strlen(subpath->key)] = '|';
+        }
+    }
+}
+
 static void links_stay_in_their_volume_or_sandbox(void **state)
 {
     struct test_host *th = *state;
@@ -205,10 +220,10 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
     static const struct {
         const char *own, *want, *error;
     } cases[] = {
-        {"/db=data/a/b data=@/v", "/db=@/v///a/b data=@/v", NULL},
-        {"/db=data/near/file data=@/v", "/db=@/v///real/file data=@/v", NULL},
-        {"/db=@///v////up", "/db=@/v/up", NULL},
-        {"/db=data///a///b data=@///v", "/db=@/v///a/b data=@/v", NULL},
+        {"/db=data/a/b data=@/v", "/db=@/v|a/b data=@/v", NULL},
+        {"/db=data/near/file data=@/v", "/db=@/v|real/file data=@/v", NULL},
+        {"/db=@///v////up", "/db=@///v////up", NULL},
+        {"/db=data///a///b data=@///v", "/db=@///v|a/b data=@///v", NULL},
         {"/db=current/new", "/db=v1/new", NULL},
         {"!/all=. data=@/v", "!/all=@/box !/all/data=@/v data=@/v", NULL},
         {"/db/wal=@/outside !/db=data data=@/v", "!/db=@/v /db/wal=@/outside data=@/v",
@@ -227,6 +242,7 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
         int rc = mount_paths_resolve(t, sandbox, &err);
         assert_int_equal(rc < 0, cases[i].error != NULL);
         if (cases[i].error == NULL) {
+            mark_subpaths(t);
             assert_volumes(&t->container.volumes, cases[i].want, th->work_dir);
         } else {
             assert_non_null(strstr(err.text, cases[i].error));

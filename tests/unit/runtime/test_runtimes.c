@@ -12,6 +12,7 @@
 #include "agent/driver/agent_containerizer.h"
 #include "agent/driver/runtimes.h"
 #include "base/alloc.h"
+#include "containers/abilities.h"
 #include "domain/message.h"
 
 /* A letter names each in the table of cases. */
@@ -64,7 +65,10 @@ static struct agent_containerizer load(char letter)
 static void the_fallback_gets_the_type_only_if_no_other_handles_it(void **state)
 {
     enum {
-        DOCKER_LACKS = MU_RUNTIME_DOCKER_LACKS_EXEC | MU_RUNTIME_DOCKER_LACKS_NETWORK,
+        DOCKER_LACKS = MU_RUNTIME_DOCKER_LACKS_EXEC | MU_RUNTIME_DOCKER_LACKS_NETWORK |
+                       PLUG_SETTING_ABILITIES << MU_RUNTIME_LACKS_SHIFT,
+        /* No fake has the method. */
+        NO_ATTACH = MU_CONTAINERIZER_ATTACH << MU_RUNTIME_LACKS_SHIFT,
         OTHER_LACKS = MU_RUNTIME_OTHER_LACKS_EXEC | MU_RUNTIME_OTHER_LACKS_NETWORK,
     };
     static const struct {
@@ -98,7 +102,8 @@ static void the_fallback_gets_the_type_only_if_no_other_handles_it(void **state)
                          cases[i].chosen);
         struct runtimes_report report = runtimes_report(list, count);
         assert_int_equal((report.lacks & MU_LACKS_DOCKER) != 0, cases[i].lacks_docker);
-        assert_int_equal(report.runtimes, MU_RUNTIMES_REPORTED | cases[i].runtimes);
+        assert_int_equal(report.runtimes,
+                         MU_RUNTIMES_REPORTED | NO_ATTACH | cases[i].runtimes);
     }
     mu_task_info_unref(task);
 }

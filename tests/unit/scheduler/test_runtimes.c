@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "containers/compose_labels.h"
 #include "launch/runtime.h"
 #include "views/runtimes.h"
 
@@ -190,6 +191,29 @@ static void only_a_reported_lack_of_an_ability_counts(void **state)
     assert_true(takes(s));
 }
 
+static void a_host_without_an_ability_takes_no_task_that_needs_it(void **state)
+{
+    struct site *s = *state;
+    const uint32_t lacking = ENGINE | (MU_CONTAINERIZER_TMPFS | MU_CONTAINERIZER_ATTACH)
+                                          << MU_RUNTIME_LACKS_SHIFT;
+    s->in.abilities = MU_ABILITIES;
+    s->in.runtimes = lacking;
+    mu_pairs_add(&s->app->parameters, "init", "true");
+    assert_true(takes(s));
+    mu_pairs_add(&s->app->labels, PLUG_LABEL_ATTACHED, "lock");
+    assert_false(takes(s));
+    assert_non_null(strstr(s->out.text, "'attach'"));
+    mu_pairs_add(&s->app->parameters, "tmpfs", "/run");
+    assert_false(takes(s));
+    assert_non_null(strstr(s->out.text, "'tmpfs'"));
+    /* A native host does not leave the task to such a host. */
+    s->in.abilities = NO_ENGINE;
+    s->in.runtimes = FALLBACK;
+    assert_false(takes(s));
+    s->engine_host.runtimes = lacking;
+    assert_true(takes(s));
+}
+
 enum { NOW_MS = 1000 * 1000 };
 
 /* A cluster, and the verdict on an app with the setting cpuset. */
@@ -282,6 +306,7 @@ int main(void)
         TEST(a_setting_that_needs_an_engine_is_named),
         TEST(an_image_without_a_registry_stays_with_the_engines),
         TEST(only_a_reported_lack_of_an_ability_counts),
+        TEST(a_host_without_an_ability_takes_no_task_that_needs_it),
         cmocka_unit_test(an_app_has_no_host_only_if_that_is_certain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,8 @@
 #include "agent/driver/sandbox.h"
 #include "apps/local_volume.h"
 #include "base/alloc.h"
-#include "containers/volume_parts.h"
+#include "containers/subpaths.h"
+#include "kit/files.h"
 #include "system/file.h"
 
 enum making { MAKE_NOTHING, MAKE_DIRECTORY, MAKE_FILE };
@@ -106,10 +107,12 @@ static int refuse(const struct planned_mount *m, int rc, struct mu_error *err)
                    p->is_read_only ? ", which is read-only" : "", mu_strerror(rc));
 }
 
-/* The caller frees *out_path. */
+/* The caller frees *out_path. *out_subpath is set only for a subpath of a volume, and
+ * points into it. */
 static int find_source(const struct planned_mount *m,
                        const struct plug_user *user,
                        char **out_path,
+                       const char **out_subpath,
                        struct mu_error *err)
 {
     const struct mount_place *p = &m->source;
@@ -128,10 +131,11 @@ static int find_source(const struct planned_mount *m,
         mu_auto_free char *path =
             mu_xasprintf("%s%s%s", w.at, w.rest[0] != '\0' ? "/" : "", w.rest);
         mu_auto_free char *below = mu_xstrdup(mount_path_below(path, w.base));
-        *out_path = !is_sandbox && below[0] != '\0'
-                        ? mu_xasprintf("%s" PLUG_PART_MARK "%s", p->base, below)
-                        : mount_place_format(
-                              &(struct mount_place){p->base, below, p->way, false});
+        *out_path =
+            mount_place_format(&(struct mount_place){p->base, below, p->way, false});
+        if (!is_sandbox && below[0] != '\0') {
+            *out_subpath = *out_path + strlen(*out_path) - strlen(below);
+        }
     }
     walk_end(&w);
     return rc < 0 ? refuse(m, rc, err) : 0;
@@ -187,11 +191,14 @@ int mount_paths_resolve(struct mu_task_info *task,
     }
     struct mu_volumes *out = &task->container.volumes;
     mu_volumes_release(out);
+    mu_pairs_release(&task->subpaths);
     for (size_t i = 0; rc == 0 && i < plan.mounts.count; i++) {
         const struct planned_mount *m = &plan.mounts.v[i];
         mu_auto_free char *source = NULL;
-        plug_part_unmark(m->source.base); /* only find_source() may mark a part */
-        rc = find_source(m, &user, &source, err);
+        const char *subpath = NULL;
+        rc = find_source(m, &user, &source, &subpath, err);
+        mu_pairs_add(&task->subpaths, subpath != NULL ? m->source.base : "",
+                     subpath != NULL ? subpath : "");
         /* The engine fills only a volume that is empty, and then makes the mount point.
          */
         if (mu_pairs_get(&task->labels, PLUG_LABEL_FILLS) == NULL || m->is_in_files ||
@@ -209,4 +216,42 @@ int mount_paths_resolve(struct mu_task_info *task,
     }
     mount_plan_release(&plan);
     return rc;
+}
+
+void mount_paths_unpin(const char *work_dir, const char *container)
+{
+    mu_auto_free char *directory = plug_pins_directory(work_dir, container);
+    plug_pins_remove(directory);
+}
+
+int mount_paths_pin(struct mu_task_info *task,
+                    const char *work_dir,
+                    const char *container,
+                    struct mu_error *err)
+{
+    mu_auto_free char *directory = plug_pins_directory(work_dir, container);
+    plug_pins_remove(directory); /* an earlier agent may have begun this launch */
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        const struct mu_pair *subpath = mu_task_subpath(task, i);
+        if (subpath == NULL) {
+            continue;
+        }
+        struct mu_volume *v = &task->container.volumes.v[i];
+        mu_auto_free char *pin = mu_xasprintf("%s/%zu", directory, i);
+        int fd = plug_subpath_open(subpath->key, subpath->value, false);
+        int rc = fd < 0 ? fd : plug_pin(fd, pin);
+        plug_close(fd);
+        if (rc == -ELOOP) {
+            return mu_fail(
+                err, rc,
+                "volume '%.60s': its path has become a symbolic link. Remove the link",
+                v->container_path);
+        }
+        if (rc < 0) {
+            return mu_fail(err, rc, "volume '%.60s': %s%s", v->container_path,
+                           mu_strerror(rc), fd < 0 ? "" : ": " PLUG_PINS_ADVICE);
+        }
+        mu_text_set(&v->host_path, pin);
+    }
+    return 0;
 }

@@ -19,5 +19,11 @@
  * a sandbox that no volume covers. */
 MU_NODISCARD int
 mount_paths_resolve(struct mu_task_info *task, const char *sandbox, struct mu_error *err);
+/* Then replace the host path of each subpath with its pin (containers/subpaths.h). */
+MU_NODISCARD int mount_paths_pin(struct mu_task_info *task,
+                                 const char *work_dir,
+                                 const char *container,
+                                 struct mu_error *err);
+void mount_paths_unpin(const char *work_dir, const char *container);
 
 #endif

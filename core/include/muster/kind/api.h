@@ -675,6 +675,9 @@ enum mu_runtimes {
     MU_RUNTIME_OTHER_LACKS_EXEC = 1u << 6,
     MU_RUNTIME_OTHER_LACKS_NETWORK = 1u << 7,
 };
+/* Since 0.14. Shifted left by this, the later bits of enum mu_containerizer_abilities say
+ * in `runtimes` what the containerizer for the type DOCKER lacks. */
+#define MU_RUNTIME_LACKS_SHIFT 6
 struct mu_agent_row {
     const char *id, *hostname, *ip, *version;
     uint32_t port;

@@ -4,6 +4,7 @@
  * A container continues to run when the agent stops. The agent's journal holds what the
  * agent knows about each container, and `recover` finds out which containers still run.
  * The output of a container always goes to the files stdout and stderr in its sandbox.
+ * <muster/container.h> describes the container of a Compose service.
  * The agent may repeat every call. destroy works in every state of a container and may be
  * called again. One instance of the plugin serves one agent, and each container has a
  * label that names this agent. Loop thread only. The plugin calls each callback exactly
@@ -26,7 +27,8 @@ struct mu_container_spec {
     /* absolute path on the host; it exists and belongs to the task's user */
     const char *sandbox;
     /* The complete environment without MESOS_SANDBOX. The plugin sets that variable to
-     * the path that the container sees. */
+     * the path that the container sees. The agent has inserted secrets and stored
+     * variables here and into the task's command, so log neither. */
     const struct mu_pairs *env;
     /* The agent's absolute work_dir. The plugin uses this path as a label, to distinguish
      * this agent's containers from those of other agents on the host. With the label, the
@@ -128,6 +130,12 @@ struct mu_exec_spec {
      * true. The core adds TERM to env, and ends the input with Ctrl-D. */
     bool has_terminal;
     uint16_t rows, columns;
+    /* Since 0.14, and set only for a plugin with MU_CONTAINERIZER_EXEC_OPTIONS. */
+    const char *user;    /* as `user` of the container's description; NULL: the task's */
+    const char *workdir; /* NULL: the task's */
+    /* The program goes on without streams, and ended() follows its start with status 0.
+     * The agent passes such a run to no other function. */
+    bool detaches;
 };
 struct mu_exec_exit {
     uint32_t struct_size;
@@ -165,11 +173,94 @@ enum mu_task_kinds {
     MU_RUNS_DOCKER_NATIVELY = 1u << 3,
 };
 
-/* Since 0.13. What a containerizer can do for its tasks, for abilities() below. */
+/* Since 0.13. What a containerizer can do for its tasks, for abilities() below. No app or
+ * job goes to a host whose containerizer lacks an ability that it needs. */
 enum mu_containerizer_abilities {
     MU_CONTAINERIZER_EXEC = 1u << 0,            /* COMMAND checks and shells */
     MU_CONTAINERIZER_PRIVATE_NETWORK = 1u << 1, /* see <muster/network.h> */
+    /* The others exist since 0.14. The plugin applies the members of <muster/container.h>
+     * that name the ability. */
+    MU_CONTAINERIZER_TMPFS = 1u << 2,
+    MU_CONTAINERIZER_PRIVILEGES = 1u << 3,
+    MU_CONTAINERIZER_LIMITS = 1u << 4,
+    MU_CONTAINERIZER_INIT = 1u << 5,
+    MU_CONTAINERIZER_TTY = 1u << 6,
+    MU_CONTAINERIZER_BRIDGE = 1u << 7,
+    MU_CONTAINERIZER_HOOKS = 1u << 8,
+    MU_CONTAINERIZER_PARTNERS = 1u << 9,
+    MU_CONTAINERIZER_ENGINE = 1u << 10,
+    /* A plugin has each of these five if it has the method, and need not declare it. */
+    MU_CONTAINERIZER_ATTACH = 1u << 11,
+    MU_CONTAINERIZER_FIND_PROCESS = 1u << 12,
+    MU_CONTAINERIZER_INSPECT = 1u << 13,
+    MU_CONTAINERIZER_REHEARSE = 1u << 14,
+    MU_CONTAINERIZER_DIRECTORIES = 1u << 15,
+    MU_CONTAINERIZER_EXEC_OPTIONS = 1u << 16, /* see struct mu_exec_spec */
+    /* The plugin runs a nested container of Mesos' API in its parent's namespaces. */
+    MU_CONTAINERIZER_NESTING = 1u << 17,
+    /* With the last two, the plugin takes work over from the agent.
+     *
+     * The plugin follows no link below the volume of a mu_task_subpath(). Otherwise an
+     * agent that is root binds the subpath where no task can change it, and gives the
+     * plugin that place as the host path. */
+    MU_CONTAINERIZER_OPENS_SUBPATHS = 1u << 18,
+    /* The plugin limits the files stdout and stderr, and records the times of their
+     * lines, as the kit's containers/output_limit.h and output_times.h describe. */
+    MU_CONTAINERIZER_KEEPS_LOGS = 1u << 19,
 };
+
+/* Since 0.14. A client's connection to the command of a container. The functions are like
+ * exec_write and the three behind it, and get `handle`. Valid until ended(). */
+struct mu_attachment {
+    void *handle;
+    int (*write)(void *handle, const void *data, size_t len);
+    /* Disconnect. Kill the command only if it has got a part of its input from a pipe. */
+    void (*kill)(void *handle);
+    void (*pause)(void *handle, bool is_paused);
+    void (*resize)(void *handle, uint16_t rows, uint16_t columns);
+};
+
+/* Since 0.14. Where the agent finds the files and processes of a running container. */
+struct mu_container_process {
+    /* A process on the host whose root directory is the container's. 0: the container has
+     * no root directory of its own. */
+    int64_t pid;
+    /* A text in /proc/PID/cgroup of all the container's processes and of no others, such
+     * as the name of its cgroup. It tells them from later processes with the same pid. */
+    char cgroup[128];
+    /* The pid in the container's status is a supervisor's, which must never pause. */
+    bool has_supervisor;
+};
+
+/* Since 0.14. A question about an image. It stays valid until inspect_end(). */
+struct mu_image_question {
+    uint32_t struct_size;
+    const char *image;
+    /* The text of a config.json of Docker with the project's credentials. NULL: none. */
+    const char *docker_config;
+    bool may_pull;  /* if the host lacks the image */
+    bool must_pull; /* even if the host has it */
+};
+/* Since 0.14. What an image declares. Valid during the callback. NULL: nothing. */
+struct mu_image_facts {
+    uint32_t struct_size;
+    struct mu_strings volumes;       /* "/data" */
+    struct mu_strings exposed_ports; /* "80/tcp" */
+    const char *user;
+    const char *platform;      /* "linux/amd64" */
+    const char *healthcheck;   /* the JSON object "Healthcheck" of its configuration */
+    const char *id;            /* "sha256:...", if images can exist without a registry */
+    struct mu_strings digests; /* "NAME@sha256:..." */
+    bool is_built;             /* on this host, under the name of the question */
+};
+/* With status 0, `facts` is set. Otherwise `text` is a phrase for users, and status is
+ * MU_E_NOT_FOUND (only without may_pull), MU_E_INVALID (the pull has failed),
+ * MU_E_UNSUPPORTED (this host runs no images) or MU_E_UNAVAILABLE. */
+typedef void (*mu_inspected_cb)(void *arg,
+                                int status,
+                                const char *text,
+                                const struct mu_image_facts *facts);
+struct mu_inspection; /* the containerizer owns it */
 
 struct mu_containerizer_ops {
     uint32_t struct_size;
@@ -309,9 +400,50 @@ struct mu_containerizer_ops {
                    mu_resolved_cb cb,
                    void *arg,
                    struct mu_error *err);
-    /* Since 0.13, optional (NULL: placement assumes all abilities). Return the bits of
-     * enum mu_containerizer_abilities. Answer from memory, as for kinds(). */
+    /* Since 0.13, optional (NULL: the first two abilities). Return the bits of enum
+     * mu_containerizer_abilities. Answer from memory, as for kinds(). */
     uint32_t (*abilities)(void *instance);
+    /* The methods below exist since 0.14, and are optional (NULL).
+     *
+     * Connect the client of `compose run` to a container with `waits_for_client`, whose
+     * launch has begun. The agent has checked the client. Of `terminal`, only the size
+     * counts. ended() with status 0 says only that the output is over. MU_E_NOT_FOUND:
+     * the container is not known yet. MU_E_INVALID: it has had a client. */
+    int (*attach)(void *instance,
+                  const struct mu_container_id *id,
+                  const struct mu_exec_spec *terminal,
+                  const struct mu_exec_events *events,
+                  void *arg,
+                  struct mu_attachment *out,
+                  struct mu_error *err);
+    /* For `compose cp`, and for backups that freeze a task. *out is zeroed. -ESRCH: the
+     * container does not run. */
+    int (*find_process)(void *instance,
+                        const struct mu_container_id *id,
+                        struct mu_container_process *out,
+                        struct mu_error *err);
+    /* Find out what an image declares. The agent calls inspect_end() once, before the
+     * plugin stops and never inside cb. If cb has not run by then, it never runs. After
+     * an error, which is one of mu_inspected_cb, neither follows. */
+    int (*inspect)(void *instance,
+                   const struct mu_image_question *question,
+                   mu_inspected_cb cb,
+                   void *arg,
+                   struct mu_inspection **out,
+                   struct mu_error *err);
+    void (*inspect_end)(struct mu_inspection *inspection);
+    /* Optional even with inspect(). Like progress(), for the pull of an inspection. */
+    int (*inspect_progress)(const struct mu_inspection *inspection, struct mu_buf *text);
+    /* Before volumes move to this host: go as far towards a launch as is possible without
+     * starting a process, and leave no container. Otherwise like prepare(). */
+    int (*rehearse)(void *instance,
+                    const struct mu_container_spec *spec,
+                    mu_status_cb cb,
+                    void *arg,
+                    struct mu_error *err);
+    /* Append the directories in which the runtime keeps images and containers, so that
+     * the agent warns before their disks are full. Answer from memory. */
+    void (*directories)(void *instance, struct mu_strings *out);
 };
 #define MU_EXEC_UNREAD_MAX (1024u * 1024)
 

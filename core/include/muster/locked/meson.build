@@ -6,7 +6,7 @@ dep_locked = declare_dependency(link_with: mu_base, dependencies: [dep_build_id,
 
 # For locked plugins outside this repository: the folders of lib/ that they may use, as headers and as one archive.
 locked_objects = kit_objects
-foreach part : [mu_base, mu_codec, mu_backup, mu_store, plug_common, plug_images, plug_merge, plug_older_words, plug_protection, plug_settings, plug_tunnel, plug_volume_files]
+foreach part : [mu_base, mu_codec, mu_backup, mu_store, plug_common, plug_describe, plug_images, plug_merge, plug_older_words, plug_protection, plug_settings, plug_tunnel, plug_volume_files]
     locked_objects += part.extract_all_objects(recursive: false)
 endforeach
 static_library('muster-locked', objects: locked_objects, install: true, install_dir: get_option('libdir') / 'muster')

@@ -49,20 +49,20 @@ check_copy_orders(int dir, const char *orders, size_t len, struct mu_error *err)
 }
 
 /* The open directory stays with its process, even if another one gets the pid. */
-static int open_root_of(const struct plug_first_process *first)
+static int open_root_of(const struct mu_container_process *first)
 {
     char groups[4096];
     mu_auto_free char *path = plug_format("/proc/%lld", (long long)first->pid);
     int root = -1, process = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (process >= 0 && plug_read_file(process, "cgroup", groups, sizeof(groups)) > 0 &&
-        strstr(groups, first->mark) != NULL) {
+        strstr(groups, first->cgroup) != NULL) {
         root = openat(process, "root", O_PATH | O_DIRECTORY | O_CLOEXEC);
     }
     plug_close(process);
     return root;
 }
 
-int mst_container_folder_open(const struct plug_first_process *first,
+int mst_container_folder_open(const struct mu_container_process *first,
                               const char *folder,
                               const char *orders,
                               size_t len,

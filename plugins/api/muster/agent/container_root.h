@@ -6,11 +6,11 @@
 #ifndef MST_CONTAINER_ROOT_H
 #define MST_CONTAINER_ROOT_H
 
-#include "interfaces/entrance.h"
+#include <muster/kind/containerizer.h>
 
 /* Check the orders, and open the folder for vf_run(). Returns the descriptor, or an
  * error. */
-int mst_container_folder_open(const struct plug_first_process *first,
+int mst_container_folder_open(const struct mu_container_process *first,
                               const char *folder,
                               const char *orders,
                               size_t len,

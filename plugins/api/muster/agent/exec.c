@@ -17,6 +17,9 @@
 
 #include "agent/exec_frames.h"
 #include "agent/sandbox.h"
+#include "apps/project_secrets.h"
+#include "containers/compose_labels.h"
+#include "interfaces/containerizers.h"
 #include "interfaces/entrance.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
@@ -36,12 +39,13 @@
 struct mst_session {
     struct mst_session *next;
     struct mst *m;
-    struct plug_entered program;
-    struct mu_exec_call *of_core; /* NULL: the program is from interfaces/entrance.h */
-    struct mu_stream *stream;     /* NULL: the connection has ended */
-    struct mu_buf input;          /* frames that are not handled yet */
-    bool is_full;                 /* the program accepts no input at the moment */
-    bool is_paused;               /* the output is paused for a slow client */
+    struct mu_attachment program;
+    struct mu_exec_call *of_core;        /* NULL: the program is a container's command */
+    const struct mu_task_info *launched; /* the task of that command */
+    struct mu_stream *stream;            /* NULL: the connection has ended */
+    struct mu_buf input;                 /* frames that are not handled yet */
+    bool is_full;                        /* the program accepts no input at the moment */
+    bool is_paused;                      /* the output is paused for a slow client */
     /* Input since its beginning; 0 after its end. From linger_bytes on, more is expected.
      */
     uint64_t open_bytes, linger_bytes;
@@ -69,6 +73,7 @@ static void end_session(struct mst_session *s)
     }
     hang_up(s);
     mu_buf_release(&s->input);
+    mu_task_info_unref(s->launched);
     free(s);
     plug_jobs_end(&m->jobs);
 }
@@ -78,7 +83,7 @@ static void give_up_session(struct mst_session *s)
     if (s->linger != NULL) {
         end_session(s);
     } else {
-        s->program.calls->kill(s->program.handle); /* on_ended() follows */
+        s->program.kill(s->program.handle); /* on_ended() follows */
     }
 }
 
@@ -108,9 +113,6 @@ static void resize_through_core(void *handle, uint16_t rows, uint16_t columns)
     s->m->core->exec_resize(s->of_core, rows, columns);
 }
 
-static const struct plug_entered_calls through_core = {
-    write_through_core, kill_through_core, pause_through_core, resize_through_core};
-
 /* ---- from the client to the program ---- */
 
 /* Returns false if the program cannot accept the frame yet. */
@@ -121,13 +123,13 @@ static bool handle(struct mst_session *s, const struct mst_frame *f)
         s->open_bytes = f->len > 0 ? s->open_bytes + f->len : 0;
         /* After -EPIPE, the program has closed its input. It may still write output, so
          * drop the frame and continue. */
-        return s->program.calls->write(s->program.handle, f->data, f->len) != -EAGAIN;
+        return s->program.write(s->program.handle, f->data, f->len) != -EAGAIN;
     case MST_FRAME_SIZE:
-        s->program.calls->resize(s->program.handle, f->rows, f->columns);
+        s->program.resize(s->program.handle, f->rows, f->columns);
         return true;
     default:
         /* mst_frame_read() accepts only these three types, so this is MST_FRAME_KILL. */
-        s->program.calls->kill(s->program.handle);
+        s->program.kill(s->program.handle);
         return true;
     }
 }
@@ -149,7 +151,7 @@ static void handle_input(struct mst_session *s)
     if (n < 0) {
         /* The client does not speak this protocol. */
         hang_up(s);
-        s->program.calls->kill(s->program.handle);
+        s->program.kill(s->program.handle);
     } else if (s->stream != NULL) {
         /* While the program does not read, leave the input in the connection. TCP then
          * slows the client down. */
@@ -167,7 +169,7 @@ static void on_data(void *arg, const char *data, size_t len)
      * safeguard. */
     if (mu_buf_append(&s->input, data, len) < 0) {
         hang_up(s);
-        s->program.calls->kill(s->program.handle);
+        s->program.kill(s->program.handle);
     } else if (!s->is_full) {
         handle_input(s);
     }
@@ -209,7 +211,7 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
         s->is_paused = true;
         /* The program blocks when its pipe is full. So a slow client needs little memory
          * here. */
-        s->program.calls->pause(s->program.handle, true);
+        s->program.pause(s->program.handle, true);
     }
 }
 
@@ -218,7 +220,7 @@ static void on_room(void *arg)
     struct mst_session *s = arg;
     if (s->is_paused && s->linger == NULL) {
         s->is_paused = false;
-        s->program.calls->pause(s->program.handle, false);
+        s->program.pause(s->program.handle, false);
     }
 }
 
@@ -265,7 +267,11 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
     struct mst_session *s = arg;
     struct mst *m = s->m;
     if (s->stream != NULL) {
-        send_end(s, how);
+        struct mu_exec_exit shown = *how;
+        if (s->launched != NULL && !how->has_status) {
+            shown.message = plug_hide_variables(&s->launched->command.args, how->message);
+        }
+        send_end(s, &shown);
     }
     if (s->stream != NULL && s->open_bytes >= s->linger_bytes && !m->is_stopping) {
         s->linger = m->host->timer_start(m->host, LINGER_MS, on_lingered, s);
@@ -289,12 +295,10 @@ enum session_kind { SESSION_EXEC, SESSION_ENTER, SESSION_ATTACH };
 
 struct wanted {
     enum session_kind kind;
-    struct mu_container_id container;
+    struct mst_sandbox of; /* without its directory */
     char user[MST_TEXT_MAX], workdir[MST_TEXT_MAX];
     struct mu_pairs env;
-    bool detaches;
     uint64_t key[2];
-    struct mu_task_id task_id;
     struct mu_strings args;
     const char **argv; /* points into args, and ends with NULL */
     struct mu_exec_spec spec;
@@ -347,9 +351,14 @@ static bool read_entry(struct mst *m, struct mu_http_exchange *x, struct wanted 
         mu_pairs_add(&out->env, text, sign + 1);
     }
     out->spec.env = &out->env;
-    return mst_get_flag(m, x, "detach", &out->detaches) &&
-           mst_get_text(m, x, "user", out->user) &&
-           mst_get_text(m, x, "workdir", out->workdir);
+    if (!mst_get_flag(m, x, "detach", &out->spec.detaches) ||
+        !mst_get_text(m, x, "user", out->user) ||
+        !mst_get_text(m, x, "workdir", out->workdir)) {
+        return false;
+    }
+    out->spec.user = out->user[0] != '\0' ? out->user : NULL;
+    out->spec.workdir = out->workdir[0] != '\0' ? out->workdir : NULL;
+    return true;
 }
 
 static bool read_request(struct mst *m, struct mu_http_exchange *x, struct wanted *out)
@@ -402,30 +411,44 @@ static void refuse_exec(struct mst *m,
 }
 
 static int
+attach_client(struct mst_session *s, const struct wanted *wanted, struct mu_error *err)
+{
+    const char *lock = mu_pairs_get(&wanted->of.task->labels, PLUG_LABEL_ATTACHED);
+    const struct plug_containerizer by =
+        plug_containerizer_named(s->m->host, wanted->of.containerizer);
+    if (by.ops == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND, "the task has no container yet");
+    }
+    if (lock == NULL) {
+        return mu_fail(err, MU_E_INVALID, "the container waits for no client");
+    }
+    if (strcmp(lock, plug_attach_lock(wanted->key).s) != 0) {
+        return mu_fail(err, MU_E_INVALID, "the container waits for another client");
+    }
+    if ((by.abilities & MU_CONTAINERIZER_ATTACH) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "containerizer %s lacks the ability 'attach'", by.name);
+    }
+    return by.ops->attach(by.instance, &wanted->of.container, &wanted->spec,
+                          &program_events, s, &s->program, err);
+}
+
+static int
 open_program(struct mst_session *s, const struct wanted *wanted, struct mu_error *err)
 {
     const struct mst *m = s->m;
-    if (wanted->kind == SESSION_EXEC) {
-        s->program = (struct plug_entered){&through_core, s};
-        return m->core->exec(m->core, wanted->task_id.s, &wanted->spec, &program_events,
-                             s, &s->of_core, err);
+    if (wanted->kind != SESSION_EXEC &&
+        wanted->of.task->container.type != MU_CONTAINER_DOCKER) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "the task has no container of the type DOCKER");
     }
-    void *instance;
-    const struct plug_entrance_calls *docker =
-        m->host->find_interface(m->host, PLUG_ENTRANCE_INTERFACE, &instance);
-    if (docker == NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "the agent runs no Docker containers");
+    if (wanted->kind == SESSION_ATTACH) {
+        return attach_client(s, wanted, err);
     }
-    const struct plug_entry entry = {.container_id = wanted->container.s,
-                                     .spec = &wanted->spec,
-                                     .user = wanted->user,
-                                     .workdir = wanted->workdir,
-                                     .detaches = wanted->detaches,
-                                     .key = {wanted->key[0], wanted->key[1]},
-                                     .events = &program_events,
-                                     .arg = s};
-    return (wanted->kind == SESSION_ENTER ? docker->exec : docker->attach)(
-        instance, &entry, &s->program, err);
+    s->program = (struct mu_attachment){s, write_through_core, kill_through_core,
+                                        pause_through_core, resize_through_core};
+    return m->core->exec(m->core, wanted->of.task_id.s, &wanted->spec, &program_events, s,
+                         &s->of_core, err);
 }
 
 static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted *wanted)
@@ -445,6 +468,9 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
         refuse_exec(m, x, rc, &err);
         return;
     }
+    if (wanted->kind == SESSION_ATTACH) {
+        s->launched = mu_task_info_ref(wanted->of.task);
+    }
     s->next = m->sessions;
     m->sessions = s;
     m->session_count++;
@@ -458,17 +484,14 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
  * request and return false. */
 static bool may_run(struct mst *m, struct mu_http_exchange *x, struct wanted *wanted)
 {
-    struct mst_sandbox sandbox;
     /* The sandbox itself is not needed. */
     bool may =
         mst_sandbox_wanted(m, x,
                            wanted->kind == SESSION_ATTACH ? MU_ACTION_ACCESS_SANDBOXES
                                                           : MU_ACTION_RUN_IN_CONTAINERS,
-                           &sandbox);
+                           &wanted->of);
     if (may) {
-        free(sandbox.directory);
-        wanted->task_id = sandbox.task_id;
-        wanted->container = sandbox.container;
+        free(mu_steal(&wanted->of.directory));
     }
     return may;
 }

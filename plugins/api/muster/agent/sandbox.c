@@ -31,6 +31,8 @@ static void on_task(void *arg, const void *row)
         s->found.directory = plug_strdup(t->sandbox);
         s->found.container =
             t->container != NULL ? *t->container : (struct mu_container_id){0};
+        s->found.task = t->info;
+        s->found.containerizer = t->containerizer;
         s->found.has_ended =
             t->completed || mu_task_state_is_terminal((enum mu_task_state)t->state);
         s->is_allowed = plug_may_with_local_task(s->viewer, s->action, t);

@@ -8,6 +8,9 @@ struct mst_sandbox {
     char *directory; /* the caller frees it */
     bool has_ended;
     struct mu_container_id container;
+    /* Both are borrowed until the next turn of the loop. The name may be NULL. */
+    const struct mu_task_info *task;
+    const char *containerizer;
     struct mu_task_id task_id; /* the request may have only its short name */
 };
 

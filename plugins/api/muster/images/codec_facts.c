@@ -11,8 +11,8 @@
 #include "containers/images/codec_credentials.h"
 #include "containers/images/kept.h"
 #include "definitions/app_id.h"
+#include "images/codec_questions.h"
 #include "interfaces/identities.h"
-#include "interfaces/image_facts.h"
 #include "interfaces/pushed_images.h"
 #include "master/agents.h"
 #include "master/leader.h"
@@ -247,6 +247,23 @@ static void mark_as_native(struct mu_buf *facts)
     }
 }
 
+/* A fallback answers only for its own store, or if no other containerizer can. */
+static bool
+find_inspector(const struct mst *m, bool is_native, struct plug_containerizer *out)
+{
+    bool is_found = false;
+    struct plug_containerizer c;
+    for (size_t i = 0; plug_containerizer_at(m->host, i, &c); i++) {
+        if ((c.abilities & MU_CONTAINERIZER_INSPECT) != 0 &&
+            (c.is_fallback || !is_native) &&
+            (!is_found || (out->is_fallback && !c.is_fallback))) {
+            *out = c;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
 void mst_on_local_image_facts(void *arg,
                               struct mu_http_exchange *x,
                               const struct mu_http_request *req)
@@ -259,29 +276,25 @@ void mst_on_local_image_facts(void *arg,
     if (body == NULL) {
         return;
     }
-    void *instance;
-    const struct plug_facts_calls *docker = m->host->find_interface(
-        m->host, wish.is_native ? PLUG_NATIVE_FACTS_INTERFACE : PLUG_FACTS_INTERFACE,
-        &instance);
-    if (docker == NULL) {
+    struct plug_containerizer by;
+    if (!find_inspector(m, wish.is_native != 0, &by)) {
         mst_refuse(m, x, 501, "%s",
                    wish.is_native
                        ? "The agent lacks the containerizer 'native'. Restart it with "
                          "--containerizers=docker,mesos, which stops no task."
-                       : "The agent runs no Docker containers.");
+                       : "No containerizer of the agent has the ability 'inspect'.");
         return;
     }
     struct mu_buf text;
     mu_buf_init(&text, FACTS_ANSWER_MAX);
     const char *config = json_string_value(json_object_get(body, "docker_config"));
-    int rc;
-    if (config != NULL) {
-        rc = docker->pull(instance, wish.image, wish.is_fresh != 0, config, &text);
-    } else if (wish.is_fresh) {
-        rc = docker->refresh(instance, wish.image, &text);
-    } else {
-        rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);
-    }
+    const struct mu_image_question ask = {.struct_size = sizeof(ask),
+                                          .image = wish.image,
+                                          .docker_config = config,
+                                          .may_pull = wish.may_pull || wish.is_fresh ||
+                                                      config != NULL,
+                                          .must_pull = wish.is_fresh != 0};
+    int rc = mst_questions_pose(m, &by, &ask, &text);
     if (rc == 0 && wish.is_native && mu_buf_ok(&text)) {
         mark_as_native(&text);
     }

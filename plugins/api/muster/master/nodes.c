@@ -197,6 +197,14 @@ static void write_runtimes(struct mu_jw *w, const struct mu_agent_row *a)
     }
     mu_jw_array_end(w);
     mu_jw_kv_string(w, "docker_tasks", docker_tasks_of(a->runtimes));
+    const uint32_t lacks = plug_docker_lacks(a->runtimes);
+    plug_kv_array(w, "lacks_abilities");
+    for (uint32_t bit = 1; bit <= lacks; bit <<= 1) {
+        if ((lacks & bit) != 0) {
+            mu_jw_string(w, plug_ability_words(bit).name);
+        }
+    }
+    mu_jw_array_end(w);
 }
 
 static void write_members(void *arg, const void *row)

@@ -10,6 +10,7 @@
 #include "apps/home_keys.h"
 #include "apps/local_volume.h"
 #include "containers/volume_files.h"
+#include "interfaces/containerizers.h"
 #include "interfaces/folders.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -122,7 +123,7 @@ struct file_job {
     struct mst *m;
     struct mu_http_exchange *x; /* NULL: the client has left */
     atomic_bool is_abandoned;   /* the same, for the worker */
-    struct plug_first_process
+    struct mu_container_process
         first; /* of the container with `directory`; zeroed: a volume */
     char *directory, *orders;
     size_t len;
@@ -213,7 +214,7 @@ static void on_orders_done(void *arg)
     struct file_job *j = arg;
     if (j->x != NULL && j->status < 0) {
         mst_refuse(j->m, j->x, j->status == -EINVAL ? 400 : 409, "In the %s, %s.",
-                   j->first.mark[0] != '\0' ? "container" : "volume", j->err.text);
+                   j->first.cgroup[0] != '\0' ? "container" : "volume", j->err.text);
     } else if (j->x != NULL) {
         j->m->host->http_reply(j->x, 200, &type, 1, mu_buf_str(&j->answer),
                                j->answer.len);
@@ -241,7 +242,7 @@ bool mst_volume_begin_job(struct mst *m, struct mu_http_exchange *x)
 static void begin_file_job(struct mst *m,
                            struct mu_http_exchange *x,
                            const char *directory,
-                           const struct plug_first_process *first)
+                           const struct mu_container_process *first)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
     if (!mst_volume_begin_job(m, x)) {
@@ -320,14 +321,39 @@ void mst_on_local_volume_files(void *arg,
     }
 }
 
+static int find_first_process(const struct mst *m,
+                              const struct mst_sandbox *of,
+                              struct mu_container_process *out,
+                              struct mu_error *err)
+{
+    const struct plug_containerizer by =
+        plug_containerizer_named(m->host, of->containerizer);
+    if (by.ops == NULL || of->task->container.type != MU_CONTAINER_DOCKER) {
+        return mu_fail(err, -ESRCH,
+                       "the task has no running container of the type DOCKER");
+    }
+    if ((by.abilities & MU_CONTAINERIZER_FIND_PROCESS) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "containerizer %s lacks the ability 'find_process'", by.name);
+    }
+    int rc = by.ops->find_process(by.instance, &of->container, out, err);
+    /* An empty text would match every process. */
+    if (rc == 0 && (out->pid <= 0 || out->cgroup[0] == '\0')) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "containerizer %s names no process and cgroup of the container",
+                       by.name);
+    }
+    return rc;
+}
+
 void mst_on_container_files(void *arg,
                             struct mu_http_exchange *x,
                             const struct mu_http_request *req)
 {
     struct mst *m = arg;
     struct mst_sandbox sandbox;
-    struct plug_first_process first;
-    struct mu_error err = {.text = "the agent runs no Docker containers"};
+    struct mu_container_process first = {0};
+    struct mu_error err = {.text = "no reason given"};
     char folder[MST_TEXT_MAX];
     (void)req;
     if (!mst_get_text(m, x, "folder", folder) ||
@@ -335,13 +361,9 @@ void mst_on_container_files(void *arg,
         return;
     }
     free(sandbox.directory);
-    void *instance;
-    const struct plug_entrance_calls *docker =
-        m->host->find_interface(m->host, PLUG_ENTRANCE_INTERFACE, &instance);
     if (folder[0] != '/') {
         mst_refuse(m, x, 400, "The parameter 'folder' must be an absolute path.");
-    } else if (docker == NULL ||
-               docker->find_process(instance, sandbox.container.s, &first, &err) < 0) {
+    } else if (find_first_process(m, &sandbox, &first, &err) < 0) {
         mst_refuse(m, x, 409, "No file can be copied: %s.", err.text);
     } else {
         begin_file_job(m, x, folder, &first);

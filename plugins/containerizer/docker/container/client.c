@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "containers/compose_labels.h"
 #include "engine_calls.h"
 #include "exec/attach.h"
 #include "kit/alloc.h"
@@ -219,40 +218,32 @@ static void connect_client(struct dkr_client *k)
 
 /* ---- the container's side ---- */
 
-static bool wants_client(const struct dkr_container *c)
-{
-    return mu_pairs_get(&c->task->labels, PLUG_LABEL_ATTACHED) != NULL;
-}
-
 int dkr_client_attach(void *instance,
-                      const struct plug_entry *e,
-                      struct plug_entered *out,
+                      const struct mu_container_id *id,
+                      const struct mu_exec_spec *terminal,
+                      const struct mu_exec_events *client_events,
+                      void *arg,
+                      struct mu_attachment *out,
                       struct mu_error *err)
 {
-    static const struct plug_entered_calls calls = {write_to_command, drop_client,
-                                                    pause_command, resize_command};
     static const struct dkr_attach_events events = {
         on_client_attached, on_command_data, on_command_writable, on_command_silent};
     struct dkr_instance *in = instance;
-    struct dkr_container *c = dkr_container_find(in, e->container_id);
+    struct dkr_container *c = dkr_container_find(in, id->s);
     if (c == NULL) {
         return mu_fail(err, MU_E_NOT_FOUND, "the task has no Docker container");
     }
-    if (!wants_client(c) || c->had_client || c->launched_cb == NULL) {
+    if (!c->conduct->waits_for_client || c->had_client || c->launched_cb == NULL) {
         return mu_fail(err, MU_E_INVALID, "the container waits for no client");
-    }
-    if (strcmp(mu_pairs_get(&c->task->labels, PLUG_LABEL_ATTACHED),
-               plug_attach_lock(e->key).s) != 0) {
-        return mu_fail(err, MU_E_INVALID, "the container waits for another client");
     }
     struct dkr_client *k = PLUG_NEW(struct dkr_client);
     *k = (struct dkr_client){.in = in,
                              .c = c,
-                             .events = e->events,
-                             .arg = e->arg,
+                             .events = client_events,
+                             .arg = arg,
                              .has_tty = c->has_tty,
-                             .rows = e->spec->rows,
-                             .columns = e->spec->columns};
+                             .rows = terminal->rows,
+                             .columns = terminal->columns};
     k->attach = dkr_attach_create(in->host, &events, k);
     dkr_demux_init_untimed(&k->demux, on_command_bytes, k);
     PLUG_DLIST_ADD(&in->clients, k);
@@ -262,14 +253,15 @@ int dkr_client_attach(void *instance,
     if (c->client_wait != NULL) {
         connect_client(k);
     }
-    *out = (struct plug_entered){&calls, k};
+    *out = (struct mu_attachment){k, write_to_command, drop_client, pause_command,
+                                  resize_command};
     return 0;
 }
 
 void dkr_client_start(struct dkr_container *c)
 {
     struct dkr_client *k = c->client;
-    if (!wants_client(c) || (k != NULL && k->state == CLIENT_ATTACHED)) {
+    if (!c->conduct->waits_for_client || (k != NULL && k->state == CLIENT_ATTACHED)) {
         dkr_calls_begin(c, DKR_FX_START);
         return;
     }

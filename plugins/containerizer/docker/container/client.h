@@ -1,4 +1,4 @@
-/* The client of a container with PLUG_LABEL_ATTACHED, which is `muster compose run`.
+/* The client of a container with `waits_for_client`, which is `muster compose run`.
  *
  * The container starts only when the engine has attached the client to it. So the client
  * gets each byte, also those that the engine's log would change. A container has one
@@ -8,12 +8,14 @@
 #define DKR_CONTAINER_CLIENT_H
 
 #include "container.h"
-#include "interfaces/entrance.h"
 
-/* See `attach` of struct plug_entrance_calls. */
+/* See `attach` of struct mu_containerizer_ops. */
 int dkr_client_attach(void *instance,
-                      const struct plug_entry *e,
-                      struct plug_entered *out,
+                      const struct mu_container_id *id,
+                      const struct mu_exec_spec *terminal,
+                      const struct mu_exec_events *client_events,
+                      void *arg,
+                      struct mu_attachment *out,
                       struct mu_error *err);
 /* Carry out DKR_FX_START, at once or when the client is there. */
 void dkr_client_start(struct dkr_container *c);

@@ -172,7 +172,7 @@ static void search_submounts(void *arg)
 
 void dkr_submounts_find_parts(const struct dkr_container *c,
                               const struct mu_strings *declared,
-                              struct mu_pairs *out)
+                              struct dkr_image_parts *out)
 {
     struct dkr_submounts s = {0};
     json_auto_t *root = json_loads(c->create_body, 0, NULL);

@@ -9,6 +9,7 @@
 #define DKR_CONTAINER_CODEC_SUBMOUNTS_H
 
 #include "container.h"
+#include "containers/docker/hidden_data.h"
 
 /* Add these volumes to the bodies of the create call, and then call `next`. If there is
  * nothing to search for, `next` runs inside this call. */
@@ -19,7 +20,7 @@ void dkr_submounts_cancel(struct dkr_container *c);
 /* The functions of hidden_data.h for the mounts of a create call. Pure; any thread. */
 void dkr_submounts_find_parts(const struct dkr_container *c,
                               const struct mu_strings *declared,
-                              struct mu_pairs *out);
+                              struct dkr_image_parts *out);
 void dkr_submounts_find_hidden(const char *create_body,
                                const struct mu_strings *declared,
                                struct mu_strings *out);

@@ -5,13 +5,11 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "containers/docker/params.h"
+#include "containers/docker/host_settings.h"
 #include "containers/docker/text.h"
 #include "containers/images/pins.h"
-#include "containers/may_finish.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
-#include "settings/hooks.h"
 #include "settings/spec.h"
 
 struct dkr_container *dkr_container_create(struct dkr_instance *in,
@@ -24,18 +22,16 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
 
     *c = (struct dkr_container){.in = in, .next = in->containers, .id = spec->id};
     c->task = mu_task_info_ref(spec->task);
+    c->conduct = mu_container_conduct_create(spec->task);
     c->has_tty = has_tty;
     c->agent_label = plug_strdup(label);
     c->sandbox = plug_strdup(spec->sandbox);
     dkr_spec_name(&spec->id, in->has_own_prefix, c->name);
     c->logs = dkr_logs_create(in->host, in->engine, spec->sandbox, has_tty, is_resumed);
-    dkr_logs_bound(c->logs, dkr_params_output_max(&spec->task->container.parameters,
-                                                  in->output_max));
+    dkr_logs_bound(c->logs, dkr_output_max(c->conduct, in->output_max));
     dkr_machine_init(&c->machine, spec->task->container.force_pull);
-    c->machine.may_finish =
-        mu_pairs_get(&spec->task->labels, PLUG_LABEL_MAY_FINISH) != NULL;
-    if (dkr_hook_find(&spec->task->container.parameters, DKR_POST_START, 1, NULL) !=
-        NULL) {
+    c->machine.may_finish = c->conduct->may_finish;
+    if (dkr_container_hook(c, MU_POST_START, 1) != NULL) {
         c->machine.hooks = DKR_HOOKS_DUE;
     }
     PLUG_DLIST_ADD(&in->containers, c);
@@ -46,11 +42,24 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     return c;
 }
 
+const struct mu_hook *dkr_container_hook(const struct dkr_container *c,
+                                         enum mu_hook_moment moment,
+                                         unsigned number)
+{
+    for (size_t i = 0; i < c->conduct->hook_count; i++) {
+        if (c->conduct->hooks[i].moment == moment && --number == 0) {
+            return &c->conduct->hooks[i];
+        }
+    }
+    return NULL;
+}
+
 /* The caller has closed the log files already. See let_go() in driver.c. */
 void dkr_container_free(struct dkr_container *c)
 {
     PLUG_DLIST_REMOVE(&c->in->containers, c);
     mu_task_info_unref(c->task);
+    mu_container_conduct_destroy(c->conduct);
     free(c->agent_label);
     free(c->image);
     free(c->refusal);
@@ -143,8 +152,9 @@ void dkr_report_launched(struct dkr_container *c, int status, const char *text)
                   "container=%s task=%s engine_id=%.12s", c->id.s, c->task->id.s,
                   c->machine.id);
     } else if (status != DKR_REHEARSED) {
-        host->log(host, MU_WARN, "docker container not started",
-                  "container=%s task=%s reason=%s", c->id.s, c->task->id.s, text);
+        /* The text can quote a stored variable. The agent checks that, and reports it. */
+        host->log(host, MU_WARN, "docker container not started", "container=%s task=%s",
+                  c->id.s, c->task->id.s);
     }
     cb(c->launched_arg, status, text, status == 0 ? &container : NULL);
 }

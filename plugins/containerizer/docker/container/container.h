@@ -7,6 +7,8 @@
 #ifndef DKR_CONTAINER_H
 #define DKR_CONTAINER_H
 
+#include <muster/container.h>
+
 #include "containers/docker/host_names.h"
 #include "containers/images/credentials.h"
 #include "instance.h"
@@ -27,6 +29,7 @@ struct dkr_container {
     struct dkr_machine machine;
     struct mu_container_id id;
     struct mu_task_info *task;
+    struct mu_container_conduct *conduct;
     char name[DKR_NAME_MAX];
     /* An earlier run of the agent created the container, perhaps with another value of
      * --docker_name_prefix. */
@@ -49,6 +52,7 @@ struct dkr_container {
     char *network, *nameless_body, *nameless_bounded_body;
     struct dkr_private *private_net; /* NULL: it is not in the private network */
     struct dkr_submounts *submounts; /* the search that is under way */
+    bool seeds_volumes;              /* see filled.h */
     bool has_covers;                 /* the bodies have the result of that search */
     bool has_plain_log;              /* it was created from create_body */
     bool is_waiting_for_log;         /* its create call waits for engine_log */
@@ -110,6 +114,10 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
                                            bool has_tty,
                                            bool is_resumed);
 void dkr_container_free(struct dkr_container *c);
+/* A hook of this moment by its number, which begins with 1, or NULL. */
+const struct mu_hook *dkr_container_hook(const struct dkr_container *c,
+                                         enum mu_hook_moment moment,
+                                         unsigned number);
 /* Return NULL if the container is not known or already removed. */
 struct dkr_container *dkr_container_find(struct dkr_instance *in,
                                          const char *container_id);

@@ -11,11 +11,9 @@
 #include "codec_submounts.h"
 #include "container.h"
 #include "containers/docker/text.h"
-#include "containers/docker/variables.h"
 #include "containers/images/credentials.h"
 #include "containers/images/kept.h"
 #include "containers/oom.h"
-#include "containers/task_dns.h"
 #include "containers/task_network.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
@@ -37,7 +35,6 @@
 #include "parts.h"
 #include "private.h"
 #include "required.h"
-#include "settings/hooks.h"
 #include "settings/spec.h"
 #include "signals/pid_signal.h"
 
@@ -305,14 +302,9 @@ static void prepare_container(struct dkr_container *c)
     dkr_private_prepare(c, create_container);
 }
 
-static void pin_parts(struct dkr_container *c)
-{
-    dkr_parts_pin(c, prepare_container);
-}
-
 static void check_required(struct dkr_container *c)
 {
-    dkr_required_check(c, pin_parts);
+    dkr_required_check(c, prepare_container);
 }
 
 static void on_hooks_done(struct dkr_container *c, const char *failure)
@@ -331,9 +323,8 @@ static void end_launch(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_earlier_note(c->in, c->task, c->machine.id);
         dkr_naming_claim(c);
     }
-    const char *text = dkr_variables_hide(c->task, fx->text);
-    dkr_client_on_launched(c, fx->status == 0 ? NULL : text);
-    dkr_report_launched(c, fx->status, text);
+    dkr_client_on_launched(c, fx->status == 0 ? NULL : fx->text);
+    dkr_report_launched(c, fx->status, fx->text);
 }
 
 /* Carry out one effect. The callbacks of calls and timers run later, never inside this
@@ -357,7 +348,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_filled_start(c);
         break;
     case DKR_FX_HOOKS:
-        dkr_hooks_run(c, DKR_POST_START, 0, on_hooks_done);
+        dkr_hooks_run(c, MU_POST_START, 0, on_hooks_done);
         break;
     case DKR_FX_CANCEL:
         cancel_call(c);
@@ -407,7 +398,6 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         break;
     case DKR_FX_FORGET:
         dkr_naming_pass_on(c);
-        dkr_parts_unpin(c);
         let_go(c, true);
         /* A destroy that is still posted will never reach the machine. */
         dkr_report_destroyed(c, 0, "");
@@ -444,16 +434,19 @@ static struct dkr_spec_options spec_options(const struct dkr_instance *in,
 {
     const char *partner = NULL;
     /* Only a launch needs the partner, and reports that it is missing. */
-    bool has_partner = dkr_partner_find(in, task, &partner, NULL) == 0;
+    DKR_AUTO_CONDUCT(conduct, task);
+    bool has_partner = dkr_partner_find(in, conduct, &partner, NULL) == 0;
     return (struct dkr_spec_options){
-        .common = {.sandbox_directory = in->sandbox_directory,
+        .common = {.options = {.sandbox_directory = in->sandbox_directory,
+                               .private_network = DKR_PRIVATE_NETWORK,
+                               .avoids_private_network = true,
+                               .limits_cpus = in->enable_cfs,
+                               .limits_swap = in->limits_swap,
+                               .host_memory_bytes = plug_host_memory_bytes(),
+                               .api_version = dkr_engine_api_version(in->engine)},
+                   .lacks = in->guards_host ? MU_CONTAINERIZER_OPENS_SUBPATHS : 0u,
                    .dns = in->dns,
-                   .enable_cfs = in->enable_cfs,
-                   .limits_swap = in->limits_swap,
-                   .rlimits = in->rlimits,
-                   .host_memory_bytes = plug_host_memory_bytes(),
-                   .api_version = dkr_engine_api_version(in->engine)},
-        .pins_parts = in->guards_host,
+                   .rlimits = in->rlimits},
         .partner = has_partner ? partner : NULL,
         .has_own_prefix = in->has_own_prefix};
 }
@@ -469,18 +462,9 @@ static int build(const struct dkr_instance *in,
 {
     const struct mu_task_info *task = spec->task;
     struct dkr_spec_options options = spec_options(in, task);
-    options.common.host_name = host_name;
-    struct plug_dns dns = {0};
-    if (task->name_server != NULL) {
-        plug_task_dns(task->name_server, task->search_domains, &dns);
-        options.common.task_dns = &dns;
-    }
-    if (is_private) {
-        options.common.private_network = DKR_PRIVATE_NETWORK;
-        options.common.dns = NULL; /* no other server knows the names of this network */
-    }
+    options.common.options.host_name = host_name;
+    options.common.options.avoids_private_network = !is_private;
     int rc = dkr_spec_build(spec, &options, out, err);
-    plug_dns_release(&dns);
     if (rc < 0) {
         return rc;
     }
@@ -527,7 +511,8 @@ static void build_nameless(struct dkr_container *c,
         return;
     }
     struct dkr_spec_options options = spec_options(c->in, spec->task);
-    options.common.host_name = c->host_name.s;
+    options.common.options.host_name = c->host_name.s;
+    options.common.options.omits_name_server = true;
     struct dkr_spec built = {0};
     if (dkr_spec_build(spec, &options, &built, NULL) == 0 &&
         dkr_encode_create(&built.fields, &c->nameless_body, NULL) == 0) {
@@ -553,6 +538,7 @@ static void build_private(struct dkr_container *c, const struct mu_container_spe
 
 int dkr_container_launch(struct dkr_instance *in,
                          const struct mu_container_spec *spec,
+                         bool is_rehearsal,
                          mu_launched_cb cb,
                          void *arg,
                          struct mu_error *err)
@@ -566,24 +552,27 @@ int dkr_container_launch(struct dkr_instance *in,
     const char *partner = NULL;
     const struct dkr_name_holders holders = {dkr_container_any_holds_name, in};
     const struct dkr_host_name host_name = dkr_host_names_choose(&holders, spec->task);
-    int rc = dkr_partner_find(in, spec->task, &partner, err);
-    if (rc < 0 || (rc = dkr_naming_check(in, spec->task, err)) < 0 ||
+    DKR_AUTO_CONDUCT(conduct, spec->task);
+    /* The container of a rehearsal never starts. */
+    int rc = is_rehearsal ? 0 : dkr_partner_find(in, conduct, &partner, err);
+    if (rc < 0 || (rc = dkr_naming_check(in, conduct, err)) < 0 ||
         (rc = build(in, spec, false, host_name.s, &built, &body, err)) < 0) {
         return rc;
     }
-    for (size_t i = 0; i < built.description.ignored.count; i++) {
+    for (size_t i = 0; i < built.description->ignored.count; i++) {
         in->host->log(in->host, MU_WARN, "docker parameter has no effect here",
                       "container=%s parameter=%s", spec->id.s,
-                      built.description.ignored.v[i]);
+                      built.description->ignored.v[i]);
     }
     struct dkr_container *c =
-        dkr_container_create(in, spec, built.description.has_tty.is_on, false);
+        dkr_container_create(in, spec, built.description->has_tty.is_on, false);
     c->handle = run;
-    c->image = plug_strdup(built.description.image);
+    c->image = plug_strdup(built.description->image);
+    c->machine.is_rehearsal = is_rehearsal;
     c->host_name = host_name;
     c->create_body = body;
-    dkr_filled_init(c, &built.description);
-    const char *user = built.description.user;
+    dkr_filled_init(c, built.description);
+    const char *user = built.description->user;
     if (user != NULL && user[0] != '\0') {
         c->user_parameter = plug_strdup(user);
     }
@@ -609,10 +598,10 @@ void dkr_container_recover(struct dkr_instance *in,
      * anyway, assume that there is no terminal. */
     bool is_built = dkr_spec_build(&known->spec, &options, &built, NULL) == 0;
     struct dkr_container *c = dkr_container_create(
-        in, &known->spec, is_built && built.description.has_tty.is_on, true);
+        in, &known->spec, is_built && built.description->has_tty.is_on, true);
     c->handle = run;
     if (is_built) {
-        c->image = plug_strdup(built.description.image);
+        c->image = plug_strdup(built.description->image);
         dkr_spec_release(&built);
     }
     c->known_launched = known->launched;

@@ -15,6 +15,7 @@ MU_NODISCARD int dkr_container_check_spec(const struct dkr_instance *in,
 /* Check the whole spec and begin the launch. -EEXIST: a container with this id exists. */
 MU_NODISCARD int dkr_container_launch(struct dkr_instance *in,
                                       const struct mu_container_spec *spec,
+                                      bool is_rehearsal,
                                       mu_launched_cb cb,
                                       void *arg,
                                       struct mu_error *err);

@@ -1,10 +1,10 @@
 /* See filled.h. */
 #include "filled.h"
 
-#include "apps/local_volume.h"
 #include "client.h"
 #include "container.h"
 #include "containers/docker/description.h"
+#include "containers/empty_directory.h"
 #include "containers/refill.h"
 #include "images/syncs.h"
 #include "instance.h"
@@ -74,9 +74,10 @@ static void run_refill_step(struct dkr_container *c,
 
 /* ---- before the copy ---- */
 
-void dkr_filled_init(struct dkr_container *c, const struct dkr_description *d)
+void dkr_filled_init(struct dkr_container *c, const struct mu_container_description *d)
 {
     for (size_t i = 0; i < d->mount_count; i++) {
+        c->seeds_volumes |= d->mounts[i].kind == MU_MOUNT_BIND && d->mounts[i].is_seeded;
         if (d->mounts[i].refill_image != NULL) {
             mu_pairs_add(&c->refilled, d->mounts[i].source, d->mounts[i].refill_image);
         }
@@ -86,8 +87,7 @@ void dkr_filled_init(struct dkr_container *c, const struct dkr_description *d)
 static void list_empty_volumes(struct dkr_container *c)
 {
     /* An earlier create call may have filled the volumes already. */
-    if (c->empty_volumes.count > 0 ||
-        mu_pairs_get(&c->task->labels, PLUG_LABEL_FILLS) == NULL) {
+    if (c->empty_volumes.count > 0 || !c->seeds_volumes) {
         return;
     }
     for (size_t i = 0; i < c->task->own_volumes.count; i++) {

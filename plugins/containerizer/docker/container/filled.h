@@ -7,10 +7,10 @@
 #define DKR_FILLED_H
 
 struct dkr_container;
-struct dkr_description;
+struct mu_container_description;
 
 /* Take the volumes that may be refilled from the description. */
-void dkr_filled_init(struct dkr_container *c, const struct dkr_description *d);
+void dkr_filled_init(struct dkr_container *c, const struct mu_container_description *d);
 /* Call this before the engine creates the container. `next` may run inside the call. A
  * failure goes to the machine instead. */
 void dkr_filled_expect(struct dkr_container *c, void (*next)(struct dkr_container *c));

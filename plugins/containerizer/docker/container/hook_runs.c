@@ -5,14 +5,13 @@
 
 #include "exec/driver.h"
 #include "kit/alloc.h"
-#include "settings/hooks.h"
 
 enum { HOOK_TAIL_BYTES = 240 };
 
 struct dkr_hook_run {
     struct dkr_container *c; /* NULL: cancelled. The next callback frees the struct */
     dkr_hooks_cb cb;
-    const char *moment;
+    enum mu_hook_moment moment;
     unsigned number;
     uint64_t end_ms; /* monotonic; 0: never */
     struct mu_exec *exec;
@@ -22,6 +21,11 @@ struct dkr_hook_run {
 
 static void start_next_hook(void *arg);
 
+static const char *name_of_moment(const struct dkr_hook_run *r)
+{
+    return r->moment == MU_POST_START ? "post-start" : "pre-stop";
+}
+
 static void end_hook_run(struct dkr_hook_run *r, const char *why)
 {
     struct dkr_container *c = r->c;
@@ -29,8 +33,8 @@ static void end_hook_run(struct dkr_hook_run *r, const char *why)
         mu_auto_free char *failure =
             why == NULL
                 ? NULL
-                : plug_format("the %s hook %u failed: %s%s%s", r->moment, r->number, why,
-                              r->tail[0] != '\0' ? ": " : "", r->tail);
+                : plug_format("the %s hook %u failed: %s%s%s", name_of_moment(r),
+                              r->number, why, r->tail[0] != '\0' ? ": " : "", r->tail);
         c->hook_run = NULL;
         r->cb(c, failure);
     }
@@ -64,24 +68,44 @@ static void on_hook_ended(void *arg, const struct mu_exec_exit *how)
     }
 }
 
+/* All of the exec call except the hook's program. */
+static void put_hook_fields(const struct mu_hook *hook, struct mu_engine_fields *out)
+{
+    for (size_t i = 1; i < hook->args.count; i++) {
+        dkr_fields_string(out, "Cmd.+", NULL, hook->args.v[i]);
+    }
+    for (size_t i = 0; i < hook->env.count; i++) {
+        dkr_fields_string(out, "Env.+", NULL, hook->env.v[i]);
+    }
+    if (hook->user != NULL) {
+        dkr_fields_string(out, "User", NULL, hook->user);
+    }
+    if (hook->workdir != NULL) {
+        dkr_fields_string(out, "WorkingDir", NULL, hook->workdir);
+    }
+    if (hook->is_privileged) {
+        dkr_fields_bool(out, "Privileged", true);
+    }
+}
+
 static void start_next_hook(void *arg)
 {
     static const struct mu_exec_events events = {.output = on_hook_output,
                                                  .ended = on_hook_ended};
     struct dkr_hook_run *r = arg;
     struct dkr_container *c = r->c;
-    struct dkr_fields fields = {0};
+    struct mu_engine_fields fields = {0};
     struct mu_error err;
     r->number++;
     r->tail[0] = '\0';
-    const char *program = c != NULL ? dkr_hook_find(&c->task->container.parameters,
-                                                    r->moment, r->number, &fields)
-                                    : NULL;
+    const struct mu_hook *hook =
+        c != NULL ? dkr_container_hook(c, r->moment, r->number) : NULL;
     int rc = 0;
-    if (program != NULL) {
+    if (hook != NULL) {
+        put_hook_fields(hook, &fields);
         uint64_t now_ms = c->in->host->now_ms(c->in->host);
         uint64_t left_ms = r->end_ms > now_ms ? r->end_ms - now_ms : 1;
-        const char *const argv[] = {program, NULL};
+        const char *const argv[] = {hook->args.v[0], NULL};
         const struct mu_exec_spec spec = {.struct_size = sizeof(spec),
                                           .argv = argv,
                                           .timeout_ms = r->end_ms != 0 ? left_ms : 0};
@@ -90,13 +114,13 @@ static void start_next_hook(void *arg)
         rc = dkr_exec(c->in, &place, &spec, &events, r, &r->exec, &err);
     }
     dkr_fields_release(&fields);
-    if (program == NULL || rc < 0) {
+    if (hook == NULL || rc < 0) {
         end_hook_run(r, rc < 0 ? err.text : NULL);
     }
 }
 
 void dkr_hooks_run(struct dkr_container *c,
-                   const char *moment,
+                   enum mu_hook_moment moment,
                    uint64_t limit_ms,
                    dkr_hooks_cb cb)
 {
@@ -126,7 +150,7 @@ int dkr_hooks_progress(const struct dkr_hook_run *r,
                        uint64_t *out_mark,
                        struct mu_buf *text)
 {
-    (void)mu_buf_printf(text, "running the %s hook %u", r->moment, r->number);
+    (void)mu_buf_printf(text, "running the %s hook %u", name_of_moment(r), r->number);
     *out_mark = r->number + r->output_bytes;
     return 0;
 }

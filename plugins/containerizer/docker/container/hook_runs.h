@@ -1,4 +1,4 @@
-/* Runs the hooks of one moment (settings/hooks.h) in a container, one after the other,
+/* Runs the hooks of one moment in a container, one after the other,
  * until one fails. Their output appears only in the text of a failure, because the
  * sandbox's files must stay exact copies of the engine's log. Loop thread. */
 #ifndef DKR_CONTAINER_HOOK_RUNS_H
@@ -12,7 +12,7 @@ typedef void (*dkr_hooks_cb)(struct dkr_container *c, const char *failure);
 /* limit_ms is for all hooks together, and 0 means none. A container has one run at a
  * time. */
 void dkr_hooks_run(struct dkr_container *c,
-                   const char *moment,
+                   enum mu_hook_moment moment,
                    uint64_t limit_ms,
                    dkr_hooks_cb cb);
 /* Kill the hook that runs, if there is one. The callback does not follow. */

@@ -14,7 +14,7 @@ static void make_next_part(struct dkr_image_volumes *v);
 
 static const char *current_target(const struct dkr_image_volumes *v)
 {
-    return v->source != NULL ? v->parts.v[v->begun - 1].key : NULL;
+    return v->source != NULL ? v->parts.v[v->begun - 1].target : NULL;
 }
 
 static void accept_part(struct dkr_image_volumes *v)
@@ -95,7 +95,7 @@ static void make_next_part(struct dkr_image_volumes *v)
         return;
     }
     size_t number = v->begun++;
-    dkr_parts_make(v->c, v->parts.v[number].value, number, on_part_made, v);
+    dkr_parts_make(v->c, &v->parts.v[number], number, on_part_made, v);
 }
 
 void dkr_image_volumes_prepare(struct dkr_image_volumes *v,
@@ -114,6 +114,6 @@ void dkr_image_volumes_prepare(struct dkr_image_volumes *v,
 void dkr_image_volumes_release(struct dkr_image_volumes *v)
 {
     mu_pairs_release(&v->binds);
-    mu_pairs_release(&v->parts);
+    dkr_image_parts_release(&v->parts);
     free(v->source);
 }

@@ -9,6 +9,7 @@
 #define DKR_CONTAINER_IMAGE_VOLUMES_H
 
 #include "container.h"
+#include "containers/docker/hidden_data.h"
 #include "engine/engine.h"
 
 struct dkr_image_volumes {
@@ -19,7 +20,7 @@ struct dkr_image_volumes {
     void *arg;
     struct mu_pairs binds; /* the result: target -> source */
     /* Private. */
-    struct mu_pairs parts;
+    struct dkr_image_parts parts;
     size_t begun;
     char *source; /* of the current filler; NULL: it fills the task's own mounts */
 };

@@ -1,16 +1,15 @@
 #include "naming.h"
 
-#include "apps/app_of_task.h"
-#include "containers/compose_labels.h"
 #include "containers/docker/text.h"
-#include "containers/partners.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
+#include "partner.h"
 
 enum { RENAME_TIMEOUT_MS = 30000, SHORT_ID_DIGITS = 12 };
 
 const char *dkr_naming_wish(const struct dkr_container *c)
 {
-    const char *name = mu_pairs_get(&c->task->labels, PLUG_LABEL_CONTAINER_NAME);
+    const char *name = c->conduct->engine_name;
     if (name == NULL || name[0] == '\0' || strlen(name) >= sizeof(c->name)) {
         return NULL;
     }
@@ -22,25 +21,6 @@ const char *dkr_naming_wish(const struct dkr_container *c)
     return misleads ? NULL : name;
 }
 
-static bool refers_to_name(const struct mu_task_info *task, const char *name)
-{
-    const struct mu_pairs *list = &task->container.parameters;
-    for (size_t i = 0; i < list->count; i++) {
-        const char *value = list->v[i].value != NULL ? list->v[i].value : "";
-        if (plug_option_is_in(" net network pid ipc ", list->v[i].key) &&
-            dkr_starts_with(value, "container:")) {
-            value += strlen("container:");
-        } else if (!plug_option_is_in(" volumes-from link ", list->v[i].key)) {
-            continue;
-        }
-        value += value[0] == '/';
-        if (strcspn(value, ":") == strlen(name) && dkr_starts_with(value, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool may_have_name(const struct dkr_container *c, const char *name)
 {
     bool is_unseen = c->may_be_renamed && c->machine.id[0] == '\0';
@@ -48,12 +28,13 @@ static bool may_have_name(const struct dkr_container *c, const char *name)
 }
 
 int dkr_naming_check(const struct dkr_instance *in,
-                     const struct mu_task_info *task,
+                     const struct mu_container_conduct *conduct,
                      struct mu_error *err)
 {
     for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
         const char *name = dkr_naming_wish(c);
-        if (name != NULL && may_have_name(c, name) && refers_to_name(task, name)) {
+        if (name != NULL && may_have_name(c, name) &&
+            plug_is_listed(&conduct->named_containers, name)) {
             return mu_fail(err, MU_E_CONFLICT,
                            "the container '%.60s' belongs to the task %.100s. Tasks "
                            "share only within one project, with 'service:NAME'",
@@ -67,7 +48,7 @@ int dkr_naming_check(const struct dkr_instance *in,
 static bool is_name_awaited(const struct dkr_instance *in, const char *name)
 {
     for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
-        if (!c->is_gone && refers_to_name(c->task, name)) {
+        if (!c->is_gone && plug_is_listed(&c->conduct->named_containers, name)) {
             return true;
         }
     }
@@ -121,16 +102,14 @@ void dkr_naming_claim(struct dkr_container *c)
 void dkr_naming_pass_on(const struct dkr_container *gone)
 {
     const char *name = dkr_naming_wish(gone);
-    struct plug_app_id app, other;
-    if (name == NULL || !plug_app_of_task(gone->task->id.s, &app)) {
+    if (name == NULL) {
         return;
     }
     for (struct dkr_container *c = gone->in->containers; c != NULL; c = c->next) {
         const char *wish = dkr_naming_wish(c);
         if (wish != NULL && dkr_equal(wish, name) &&
             dkr_container_running_id(c) != NULL && !c->machine.was_killed &&
-            plug_app_of_task(c->task->id.s, &other) &&
-            dkr_equal(plug_sibling_id(app.s, "").s, plug_sibling_id(other.s, "").s)) {
+            dkr_are_in_one_group(gone->conduct->app_id, c->conduct->app_id)) {
             dkr_naming_claim(c);
             return;
         }

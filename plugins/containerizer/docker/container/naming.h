@@ -17,7 +17,7 @@ void dkr_naming_pass_on(const struct dkr_container *gone);
 /* Refuse a task whose parameters mean a container of the host, if a task has that name.
  * Every deployer can wish any name, and could otherwise stand in for that container. */
 MU_NODISCARD int dkr_naming_check(const struct dkr_instance *in,
-                                  const struct mu_task_info *task,
+                                  const struct mu_container_conduct *conduct,
                                   struct mu_error *err);
 
 #endif

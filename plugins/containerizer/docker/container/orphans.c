@@ -10,7 +10,6 @@
 #include "engine/codec_requests.h"
 #include "engine/engine.h"
 #include "kit/alloc.h"
-#include "parts.h"
 #include "settings/spec.h"
 
 enum {
@@ -166,7 +165,6 @@ void dkr_orphans_start(struct dkr_instance *in)
     if (in->agent_label == NULL && in->host->work_dir(in->host) != NULL) {
         mu_text_set(&in->agent_label, in->host->work_dir(in->host));
     }
-    dkr_parts_sweep(in);
     dkr_orphans_sweep_soon(in);
 }
 

@@ -5,12 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "apps/app_of_task.h"
 #include "base/parse.h"
 #include "codec_fallback.h"
 #include "codec_submounts.h"
-#include "containers/docker/describe.h"
 #include "containers/docker/hidden_data.h"
+#include "containers/docker/host_settings.h"
 #include "containers/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
@@ -200,7 +199,7 @@ static void find_and_give(void *arg)
     struct dkr_owner *o = arg;
     write_warnings(o);
     const char *named = o->task->command.user;
-    int is_of_task = dkr_describe_user(o->task, o->parameter, &o->err);
+    int is_of_task = plug_user_applies(o->task->command.user, o->parameter, &o->err);
     o->is_of_task = is_of_task > 0;
     o->code = is_of_task < 0 ? is_of_task : 0;
     if (o->code == 0 && (o->is_of_task || needs_handover(o))) {
@@ -403,11 +402,10 @@ static bool is_image_of_other_group(const struct dkr_container *c,
                                     const struct dkr_reply *reply)
 {
     struct dkr_image_seen seen = {0};
-    struct plug_app_id app;
     bool is = c->in->guards_builds && c->machine.image_tries == 0 &&
-              plug_app_of_task(c->task->id.s, &app) &&
+              c->conduct->app_id != NULL &&
               dkr_decode_image(reply->body, reply->len, &seen, NULL) == 0 &&
-              dkr_name_is_foreign(&seen.names, c->image, app.s);
+              dkr_name_is_foreign(&seen.names, c->image, c->conduct->app_id);
     dkr_seen_release(&seen);
     return is;
 }

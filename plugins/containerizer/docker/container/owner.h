@@ -1,7 +1,7 @@
 /* Finds the user of a container before the container is created, and gives the task's
  * directories to that user (containers/handover.h). Loop thread.
  *
- * The parameter `user` decides first, then the task's user as far as dkr_describe_user()
+ * The parameter `user` decides first, then the task's user as far as plug_user_applies()
  * says, then the image.
  *
  * The engine shows the files of an image only in a container. So if /etc/passwd matters,

@@ -9,8 +9,10 @@
  * id is valid until the loop goes on. MU_E_CONFLICT: no container that runs here agrees.
  */
 MU_NODISCARD int dkr_partner_find(const struct dkr_instance *in,
-                                  const struct mu_task_info *task,
+                                  const struct mu_container_conduct *joiner,
                                   const char **out_id,
                                   struct mu_error *err);
+/* Either id may be NULL. */
+bool dkr_are_in_one_group(const char *app_id, const char *other);
 
 #endif

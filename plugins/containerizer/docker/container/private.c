@@ -81,7 +81,7 @@ void dkr_private_open(struct dkr_container *c)
     }
 }
 
-static void put_words(const struct dkr_fields *fields,
+static void put_words(const struct mu_engine_fields *fields,
                       const char *path,
                       const char *keyword,
                       struct mu_buf *out)
@@ -98,7 +98,7 @@ static void put_words(const struct dkr_fields *fields,
 }
 
 void dkr_private_take_bodies(struct dkr_container *c,
-                             const struct dkr_fields *fields,
+                             const struct mu_engine_fields *fields,
                              char *body,
                              char *bounded_body)
 {

@@ -17,7 +17,7 @@ void dkr_private_open(struct dkr_container *c);
 /* Take the bodies of the create call for DKR_PRIVATE_NETWORK, which come from `fields`.
  */
 void dkr_private_take_bodies(struct dkr_container *c,
-                             const struct dkr_fields *fields,
+                             const struct mu_engine_fields *fields,
                              char *body,
                              char *bounded_body);
 /* Get the address, and see to the engine's network. Then call `next`, or give the machine

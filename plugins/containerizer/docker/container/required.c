@@ -1,24 +1,16 @@
 /* See required.h. */
 #include "required.h"
 
-#include <string.h>
-
-#include "containers/required_mounts.h"
 #include "engine/engine.h"
 #include "kit/alloc.h"
 
 enum { REQUIRED_TIMEOUT_MS = 60000 };
 
-/* The caller frees the name. It is empty after the last volume. */
-static char *current_volume(const struct dkr_container *c)
+/* NULL after the last volume. */
+static const char *current_volume(const struct dkr_container *c)
 {
-    const char *names = mu_pairs_get(&c->task->labels, PLUG_LABEL_REQUIRED_VOLUMES);
-    const char *at = names != NULL ? names + strspn(names, "\n") : "";
-    for (size_t i = 0; i < c->required.found; i++) {
-        at += strcspn(at, "\n");
-        at += strspn(at, "\n");
-    }
-    return plug_copy(at, strcspn(at, "\n"));
+    const struct mu_strings *names = &c->conduct->required_volumes;
+    return c->required.found < names->count ? names->v[c->required.found] : NULL;
 }
 
 static void ask_for_volume(struct dkr_container *c);
@@ -32,7 +24,7 @@ static void on_volume_seen(void *arg, const struct dkr_reply *reply)
         ask_for_volume(c);
         return;
     }
-    mu_auto_free char *name = current_volume(c);
+    const char *name = current_volume(c);
     mu_auto_free char *missing =
         plug_format("the external volume '%.100s' does not exist on this host. Create it "
                     "with 'docker volume create'",
@@ -48,8 +40,8 @@ static void on_volume_seen(void *arg, const struct dkr_reply *reply)
 
 static void ask_for_volume(struct dkr_container *c)
 {
-    mu_auto_free char *name = current_volume(c);
-    if (name[0] == '\0') {
+    const char *name = current_volume(c);
+    if (name == NULL) {
         c->required.next(c);
         return;
     }

@@ -156,14 +156,14 @@ int dkr_update(void *instance,
 {
     struct dkr_instance *in = instance;
     struct dkr_container *c = NULL;
-    struct dkr_fields fields = {0};
+    struct mu_engine_fields fields = {0};
     char *body = NULL;
     int rc = dkr_container_find_running(in, id->s, &c, err);
     if (rc < 0) {
         return rc;
     }
     dkr_spec_limits(resources, NULL, in->enable_cfs, &fields);
-    const struct dkr_field *memory = dkr_fields_find(&fields, "HostConfig.Memory");
+    const struct mu_engine_field *memory = dkr_fields_find(&fields, "HostConfig.Memory");
     if (memory != NULL && memory->number <= INT64_MAX / 2) {
         /* When the engine creates a container, it sets the limit for memory plus swap to
          * twice the memory limit. If that old value stayed, the engine would refuse a

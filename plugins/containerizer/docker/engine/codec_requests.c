@@ -47,16 +47,16 @@ static void split_path(const char *text, const char *key, struct path *out)
     }
 }
 
-static json_t *leaf(const struct dkr_field *field)
+static json_t *leaf(const struct mu_engine_field *field)
 {
     switch (field->type) {
-    case DKR_FIELD_STRING:
+    case MU_ENGINE_STRING:
         return json_string(field->text == NULL ? "" : field->text);
-    case DKR_FIELD_INT:
+    case MU_ENGINE_INT:
         return json_integer(field->number);
-    case DKR_FIELD_BOOL:
+    case MU_ENGINE_BOOL:
         return json_boolean(field->number != 0);
-    case DKR_FIELD_EMPTY_OBJECT:
+    case MU_ENGINE_EMPTY_OBJECT:
         return json_object();
     }
     return NULL;
@@ -101,7 +101,7 @@ static int set_leaf(json_t *parent, const struct path *path, json_t *value)
 /* Write one field into the JSON tree. Objects and arrays on its path are created as
  * needed. */
 static int apply(json_t *root,
-                 const struct dkr_field *field,
+                 const struct mu_engine_field *field,
                  const char *path_text,
                  struct mu_error *err)
 {
@@ -127,7 +127,7 @@ static int apply(json_t *root,
     return 0;
 }
 
-static int encode(const struct dkr_fields *fields,
+static int encode(const struct mu_engine_fields *fields,
                   const char *strip,
                   char **out_json,
                   struct mu_error *err)
@@ -149,14 +149,14 @@ static int encode(const struct dkr_fields *fields,
     return *out_json == NULL ? mu_fail(err, -ENOMEM, "out of memory") : 0;
 }
 
-int dkr_encode_create(const struct dkr_fields *fields,
+int dkr_encode_create(const struct mu_engine_fields *fields,
                       char **out_json,
                       struct mu_error *err)
 {
     return encode(fields, NULL, out_json, err);
 }
 
-int dkr_encode_update(const struct dkr_fields *fields,
+int dkr_encode_update(const struct mu_engine_fields *fields,
                       char **out_json,
                       struct mu_error *err)
 {

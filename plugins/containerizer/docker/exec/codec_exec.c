@@ -10,12 +10,12 @@
 #include "kit/alloc.h"
 
 int dkr_exec_encode(const struct mu_exec_spec *spec,
-                    const struct dkr_fields *more,
+                    const struct mu_engine_fields *more,
                     const char *mark,
                     char **out_json,
                     struct mu_error *err)
 {
-    struct dkr_fields fields = {0};
+    struct mu_engine_fields fields = {0};
 
     /* Without AttachStdin, the engine gives the program /dev/null as stdin. */
     dkr_fields_bool(&fields, "AttachStdin", spec->has_stdin);
@@ -39,8 +39,8 @@ int dkr_exec_encode(const struct mu_exec_spec *spec,
         free(text);
     }
     for (size_t i = 0; more != NULL && i < more->count; i++) {
-        const struct dkr_field *f = &more->v[i];
-        if (f->type == DKR_FIELD_BOOL) {
+        const struct mu_engine_field *f = &more->v[i];
+        if (f->type == MU_ENGINE_BOOL) {
             dkr_fields_bool(&fields, f->path, f->number != 0);
         } else {
             dkr_fields_string(&fields, f->path, f->key, f->text);

@@ -8,7 +8,7 @@
 /* Build the body of "create exec". `mark` is an additional variable, "NAME=value", or ""
  * for none. The caller frees *out_json. MU_E_INVALID: a string is not UTF-8. */
 MU_NODISCARD int dkr_exec_encode(const struct mu_exec_spec *spec,
-                                 const struct dkr_fields *more,
+                                 const struct mu_engine_fields *more,
                                  const char *mark,
                                  char **out_json,
                                  struct mu_error *err);

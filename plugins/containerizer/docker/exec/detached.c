@@ -58,53 +58,23 @@ static void on_detached_created(void *arg, const struct dkr_reply *reply)
     }
 }
 
-static int write_to_detached(void *handle, const void *data, size_t len)
-{
-    (void)handle;
-    (void)data;
-    (void)len;
-    return -EPIPE;
-}
-
-static void leave_detached(void *handle)
-{
-    (void)handle;
-}
-
-static void pause_detached(void *handle, bool is_paused)
-{
-    (void)handle;
-    (void)is_paused;
-}
-
-static void resize_detached(void *handle, uint16_t rows, uint16_t columns)
-{
-    (void)handle;
-    (void)rows;
-    (void)columns;
-}
-
 int dkr_exec_detached(struct dkr_instance *in,
                       const struct dkr_exec_place *place,
-                      const struct plug_entry *e,
-                      struct plug_entered *out,
+                      const struct mu_exec_spec *spec,
+                      const struct mu_exec_events *events,
+                      void *arg,
                       struct mu_error *err)
 {
-    static const struct plug_entered_calls calls = {write_to_detached, leave_detached,
-                                                    pause_detached, resize_detached};
-    const struct mu_exec_spec spec = {
-        .struct_size = sizeof(spec), .argv = e->spec->argv, .env = e->spec->env};
     mu_auto_free char *body = NULL;
     int rc = in->is_stopping ? mu_fail(err, -ECANCELED, "the agent is stopping")
-                             : dkr_exec_encode(&spec, place->fields, "", &body, err);
+                             : dkr_exec_encode(spec, place->fields, "", &body, err);
     if (rc < 0) {
         return rc;
     }
     struct dkr_detached *d = PLUG_NEW(struct dkr_detached);
-    *d = (struct dkr_detached){in, e->events, e->arg};
+    *d = (struct dkr_detached){in, events, arg};
     plug_jobs_begin(&in->exec_jobs);
     mu_auto_free char *path = plug_format("/containers/%s/exec", place->engine_id);
     ask_for_detached(d, path, body, on_detached_created);
-    *out = (struct plug_entered){&calls, d};
     return 0;
 }

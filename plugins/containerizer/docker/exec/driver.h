@@ -14,7 +14,7 @@ struct dkr_exec_place {
     /* The pid of the task's first process, on the host. 0: it is not known. */
     int64_t first_pid;
     /* Further texts and flags of the engine's call, such as the user. NULL: none. */
-    const struct dkr_fields *fields;
+    const struct mu_engine_fields *fields;
 };
 
 /* See struct mu_containerizer_ops. */

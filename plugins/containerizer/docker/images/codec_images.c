@@ -259,14 +259,12 @@ int dkr_decode_pulled(const char *text,
     return 0;
 }
 
-static json_t *keys_of(json_t *object)
+static void list_keys(json_t *object, struct mu_strings *out)
 {
-    json_t *list = json_array(), *nothing;
-    const char *key;
-    json_object_foreach (object, key, nothing) {
-        (void)json_array_append_new(list, json_string(key));
+    for (void *at = json_object_iter(object); at != NULL;
+         at = json_object_iter_next(object, at)) {
+        mu_strings_add(out, json_object_iter_key(at));
     }
-    return list;
 }
 
 /* Has a build of `muster apply` given the image this name? */
@@ -284,29 +282,41 @@ static bool is_built_as(const json_t *image, const char *name)
     return false;
 }
 
-char *dkr_recode_facts(const char *name, const char *text, size_t len)
+void dkr_report_facts(
+    const char *name, const char *text, size_t len, mu_inspected_cb cb, void *arg)
 {
     json_auto_t *root = load(text, len, JSON_OBJECT, "the image", NULL);
+    if (root == NULL) {
+        cb(arg, MU_E_UNAVAILABLE, "the engine's description is not understood", NULL);
+        return;
+    }
     json_t *config = json_object_get(root, "Config");
     /* Podman has the check beside the configuration. */
     json_t *check = json_object_get(config, "Healthcheck");
     check = check != NULL ? check : json_object_get(root, "Healthcheck");
-    json_auto_t *facts =
-        json_pack("{sosO?sosssb}", "volumes", keys_of(json_object_get(config, "Volumes")),
-                  "healthcheck", check, "exposed_ports",
-                  keys_of(json_object_get(config, "ExposedPorts")), "user",
-                  text_of(config, "User"), "built", is_built_as(root, name));
-    if (text_of(root, "Id")[0] != '\0') {
-        (void)json_object_set(facts, "id", json_object_get(root, "Id"));
-    }
+    mu_auto_free char *healthcheck = json_dumps(check, JSON_COMPACT);
+    const char *id = text_of(root, "Id");
     const char *system = text_of(root, "Os"), *processor = text_of(root, "Architecture");
-    if (system[0] != '\0' && processor[0] != '\0') {
-        (void)json_object_set_new(facts, "platform",
-                                  json_sprintf("%s/%s", system, processor));
+    mu_auto_free char *platform = system[0] != '\0' && processor[0] != '\0'
+                                      ? plug_format("%s/%s", system, processor)
+                                      : NULL;
+    struct mu_image_facts facts = {.struct_size = sizeof(facts),
+                                   .user = text_of(config, "User"),
+                                   .platform = platform,
+                                   .healthcheck = healthcheck,
+                                   .id = id[0] != '\0' ? id : NULL,
+                                   .is_built = is_built_as(root, name)};
+    list_keys(json_object_get(config, "Volumes"), &facts.volumes);
+    list_keys(json_object_get(config, "ExposedPorts"), &facts.exposed_ports);
+    size_t i;
+    const json_t *digest;
+    json_array_foreach (json_object_get(root, "RepoDigests"), i, digest) {
+        if (json_is_string(digest)) {
+            mu_strings_add(&facts.digests, json_string_value(digest));
+        }
     }
-    json_t *digests = json_object_get(root, "RepoDigests");
-    if (json_array_size(digests) > 0) {
-        (void)json_object_set(facts, "digests", digests);
-    }
-    return root != NULL ? json_dumps(facts, JSON_COMPACT) : NULL;
+    cb(arg, 0, "", &facts);
+    mu_strings_release(&facts.volumes);
+    mu_strings_release(&facts.exposed_ports);
+    mu_strings_release(&facts.digests);
 }

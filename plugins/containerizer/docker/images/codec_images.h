@@ -4,6 +4,7 @@
 #define DKR_IMAGES_CODEC_IMAGES_H
 
 #include <muster/error.h>
+#include <muster/kind/containerizer.h>
 
 #include "pulled.h"
 
@@ -56,9 +57,9 @@ MU_NODISCARD int dkr_decode_used_images(const char *body,
                                         struct dkr_stock *stock,
                                         struct mu_error *err);
 
-/* Turn the answer of GET /images/NAME/json into that of interfaces/image_facts.h. NULL:
- * it is not understood. The caller frees the text. */
-char *dkr_recode_facts(const char *name, const char *text, size_t len);
+/* Call cb with the facts in the answer of GET /images/NAME/json. */
+void dkr_report_facts(
+    const char *name, const char *text, size_t len, mu_inspected_cb cb, void *arg);
 
 /* The caller frees the text. */
 char *dkr_encode_pulled(const struct dkr_pulled_list *l);

@@ -48,7 +48,7 @@ struct dkr_call *dkr_dirs_ask(struct dkr_instance *in, dkr_reply_cb cb, void *ar
     return dkr_engine_ask(in->engine, &ask, cb, arg);
 }
 
-void dkr_dirs_each(void *instance, plug_engine_dir_cb cb, void *arg)
+void dkr_dirs_list(void *instance, struct mu_strings *out)
 {
     struct dkr_instance *in = instance;
     if (in->is_engine_ready && !in->has_asked_dirs && !in->is_stopping) {
@@ -56,9 +56,9 @@ void dkr_dirs_each(void *instance, plug_engine_dir_cb cb, void *arg)
         (void)dkr_dirs_ask(in, dkr_dirs_learn, in); /* a stop ends it */
     }
     for (size_t i = 0; i < in->dirs.count; i++) {
-        cb(arg, in->dirs.v[i]);
+        mu_strings_add(out, in->dirs.v[i]);
     }
     if (in->images_dir != NULL) {
-        cb(arg, in->images_dir);
+        mu_strings_add(out, in->images_dir);
     }
 }

@@ -3,26 +3,24 @@
 
 #include <stdio.h>
 
-#include "apps/app_of_task.h"
 #include "codec_images.h"
+#include "containers/docker/host_settings.h"
 #include "containers/docker/text.h"
-#include "containers/images/ids.h"
 #include "image_gc.h"
 #include "kit/alloc.h"
 
 enum { EARLIER_TIMEOUT_MS = 30000, EARLIER_PATH_MAX = 4096 };
 
-/* Returns NULL if the task has a digest, or lacks the label. The name is a part of the
+/* Returns NULL if the task has a digest, or lacks the ID. The name is a part of the
  * key, because a client may change the image and keep the labels. */
-static char *key_of_run(const struct mu_task_info *task, const char *id)
+static char *key_of_run(const struct mu_task_info *task, const char *app, const char *id)
 {
-    struct plug_app_id app;
     const char *name = task->container.image;
     if (id == NULL || strlen(id) >= DKR_ENGINE_ID_SIZE || name == NULL ||
-        strchr(name, '@') != NULL || !plug_app_of_task(task->id.s, &app)) {
+        strchr(name, '@') != NULL || app == NULL) {
         return NULL;
     }
-    return plug_format("%s %s %s", app.s, name, id);
+    return plug_format("%s %s %s", app, name, id);
 }
 
 static struct dkr_call *inspect_object(struct dkr_instance *in,
@@ -81,15 +79,17 @@ void dkr_earlier_note(struct dkr_instance *in,
                       const struct mu_task_info *task,
                       const char *container)
 {
-    const char *label = mu_pairs_get(&task->labels, PLUG_LABEL_IMAGE_ID);
-    mu_auto_free char *key = in->is_stopping ? NULL : key_of_run(task, label);
+    DKR_AUTO_CONDUCT(conduct, task);
+    const char *label = conduct->image_id;
+    mu_auto_free char *key =
+        in->is_stopping ? NULL : key_of_run(task, conduct->app_id, label);
     if (key == NULL) {
         return;
     }
     const char *recorded = dkr_image_gc_get_run(in->image_gc, key);
     if (recorded == NULL || !dkr_equal(recorded, label)) {
         struct run_note *n = PLUG_NEW(struct run_note);
-        const char *since = mu_pairs_get(&task->labels, PLUG_LABEL_IMAGE_SINCE);
+        const char *since = conduct->image_since;
         *n = (struct run_note){in, mu_steal(&key), plug_strdup(label),
                                since != NULL ? plug_format("%.20s", since) : NULL};
         (void)inspect_object(in, "containers", container, on_run_inspected, n);
@@ -155,8 +155,9 @@ static void on_tag_inspected(void *arg, const struct dkr_reply *reply)
 
 bool dkr_earlier_prepare(struct dkr_earlier_search *s, const struct mu_task_info *task)
 {
-    const char *wanted = mu_pairs_get(&task->labels, PLUG_LABEL_EARLIER_IMAGE);
-    mu_auto_free char *key = key_of_run(task, wanted);
+    DKR_AUTO_CONDUCT(conduct, task);
+    const char *wanted = conduct->earlier_image_id;
+    mu_auto_free char *key = key_of_run(task, conduct->app_id, wanted);
     if (key == NULL) {
         return false;
     }

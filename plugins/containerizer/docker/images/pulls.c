@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apps/app_of_task.h"
+#include <muster/app.h>
+
 #include "codec_images.h"
 #include "containers/docker/text.h"
 #include "containers/images/pins.h"
@@ -30,8 +31,8 @@ enum {
 struct dkr_image_wait {
     struct image *image;
     struct dkr_image_wait *next;
-    struct plug_app_id app; /* "": the task is of no app, pod or job */
-    bool may_use_present;   /* the pull is only for tasks of other groups */
+    char app[MU_APP_ID_MAX]; /* "": the task is of no app, pod or job */
+    bool may_use_present;    /* the pull is only for tasks of other groups */
     dkr_image_cb cb;
     void *arg;
 };
@@ -397,9 +398,8 @@ static void judge_present(struct image *image, const struct dkr_reply *reply)
         return;
     }
     for (struct dkr_image_wait *wait = image->waits; wait != NULL; wait = wait->next) {
-        wait->may_use_present =
-            wait->app.s[0] == '\0' ||
-            !dkr_name_is_foreign(&seen.names, image->ref, wait->app.s);
+        wait->may_use_present = wait->app[0] == '\0' ||
+                                !dkr_name_is_foreign(&seen.names, image->ref, wait->app);
         image->is_foreign = image->is_foreign || !wait->may_use_present;
     }
     image->must_pull = image->is_foreign;
@@ -480,8 +480,8 @@ struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
     struct dkr_image_wait *wait = plug_alloc(sizeof(*wait));
     *wait = (struct dkr_image_wait){
         .image = image, .next = image->waits, .cb = cb, .arg = arg};
-    if (ask->task_id != NULL && !plug_app_of_task(ask->task_id, &wait->app)) {
-        wait->app.s[0] = '\0';
+    if (ask->task_id != NULL && !mu_app_of_task(ask->task_id, wait->app)) {
+        wait->app[0] = '\0';
     }
     image->waits = wait;
     /* This task may force a pull while the check for another task is under way. In that

@@ -6,14 +6,9 @@
 
 #include <muster/network.h>
 
-#include "apps/local_volume.h"
-#include "containers/docker/params.h"
-#include "containers/docker/params_special.h"
 #include "containers/docker/text.h"
-#include "containers/partners.h"
+#include "containers/empty_directory.h"
 #include "containers/refill.h"
-#include "containers/volume_parts.h"
-#include "hooks.h"
 #include "kit/alloc.h"
 
 enum { LOG_FILES = 2, API_WITH_MOUNTS = 125 };
@@ -25,9 +20,9 @@ static const uint64_t log_min = 2500000, log_max = 100000000;
 struct build {
     const struct mu_container_spec *in;
     const struct mu_task_info *task;
-    const struct mu_container_info *container;
+    const struct mu_container_conduct *conduct;
     const struct dkr_spec_options *options;
-    struct dkr_fields *fields;
+    struct mu_engine_fields *fields;
 };
 
 void dkr_spec_name(const struct mu_container_id *id,
@@ -38,42 +33,41 @@ void dkr_spec_name(const struct mu_container_id *id,
     (void)snprintf(out, DKR_NAME_MAX, "%s%s", prefix, id->s); /* fits */
 }
 
-char *dkr_spec_pins(const char *work_dir, const char *container_id)
-{
-    return plug_format("%s" DKR_PINS "%s", work_dir, container_id);
-}
-
 /* ---- members that are fields of the same meaning ---- */
 
-static void put_text(struct dkr_fields *f, const char *path, const char *text)
+static void put_text(struct mu_engine_fields *f, const char *path, const char *text)
 {
     if (text != NULL) {
         dkr_fields_string(f, path, NULL, text);
     }
 }
 
-static void put_texts(struct dkr_fields *f, const char *path, const struct mu_strings *v)
+static void
+put_texts(struct mu_engine_fields *f, const char *path, const struct mu_strings *v)
 {
     for (size_t i = 0; i < v->count; i++) {
         dkr_fields_string(f, path, NULL, v->v[i]);
     }
 }
 
-static void put_switch(struct dkr_fields *f, const char *path, struct dkr_switch value)
+static void
+put_switch(struct mu_engine_fields *f, const char *path, struct mu_given_switch value)
 {
     if (value.is_given) {
         dkr_fields_bool(f, path, value.is_on);
     }
 }
 
-static void put_number(struct dkr_fields *f, const char *path, struct dkr_number number)
+static void
+put_number(struct mu_engine_fields *f, const char *path, struct mu_given_number number)
 {
     if (number.is_given) {
         dkr_fields_int(f, path, number.value);
     }
 }
 
-static void put_process(struct dkr_fields *f, const struct dkr_description *d)
+static void put_process(struct mu_engine_fields *f,
+                        const struct mu_container_description *d)
 {
     put_text(f, "Image", d->image);
     put_texts(f, "Env.+", &d->env);
@@ -90,7 +84,8 @@ static void put_process(struct dkr_fields *f, const struct dkr_description *d)
     }
 }
 
-static void put_network(struct dkr_fields *f, const struct dkr_description *d)
+static void put_network(struct mu_engine_fields *f,
+                        const struct mu_container_description *d)
 {
     put_text(f, "HostConfig.NetworkMode", d->network);
     put_text(f, "Hostname", d->host_name);
@@ -107,7 +102,8 @@ static void put_network(struct dkr_fields *f, const struct dkr_description *d)
     }
 }
 
-static void put_limits(struct dkr_fields *f, const struct dkr_limits *limits)
+static void put_limits(struct mu_engine_fields *f,
+                       const struct mu_container_limits *limits)
 {
     put_number(f, "HostConfig.CpuShares", limits->cpu_shares);
     put_number(f, "HostConfig.CpuPeriod", limits->cpu_period_us);
@@ -123,14 +119,15 @@ static void put_limits(struct dkr_fields *f, const struct dkr_limits *limits)
 void dkr_spec_limits(const struct mu_resources *resources,
                      const struct mu_limits *limits,
                      bool enable_cfs,
-                     struct dkr_fields *out)
+                     struct mu_engine_fields *out)
 {
-    struct dkr_limits typed = {0};
-    dkr_describe_limits(resources, limits, enable_cfs, &typed);
+    struct mu_container_limits typed = {0};
+    mu_container_describe_limits(resources, limits, enable_cfs, &typed);
     put_limits(out, &typed);
 }
 
-static void put_permissions(struct dkr_fields *f, const struct dkr_description *d)
+static void put_permissions(struct mu_engine_fields *f,
+                            const struct mu_container_description *d)
 {
     put_switch(f, "HostConfig.Privileged", d->is_privileged);
     put_switch(f, "HostConfig.ReadonlyRootfs", d->is_read_only);
@@ -161,18 +158,18 @@ static void put_permissions(struct dkr_fields *f, const struct dkr_description *
 
 /* ---- mounts ---- */
 
-static void put_long_mount(struct dkr_fields *f, const struct dkr_mount *m)
+static void put_long_mount(struct mu_engine_fields *f, const struct mu_mount *m)
 {
-    static const char *const types[] = {[DKR_MOUNT_BIND] = "bind",
-                                        [DKR_MOUNT_TMPFS] = "tmpfs",
-                                        [DKR_MOUNT_ANONYMOUS] = "volume"};
+    static const char *const types[] = {[MU_MOUNT_BIND] = "bind",
+                                        [MU_MOUNT_TMPFS] = "tmpfs",
+                                        [MU_MOUNT_ANONYMOUS] = "volume"};
     put_text(f, "HostConfig.Mounts.+.Type", types[m->kind]);
     put_text(f, "HostConfig.Mounts.$.Source", m->source);
     put_text(f, "HostConfig.Mounts.$.Target", m->target);
     if (m->is_read_only) {
         dkr_fields_bool(f, "HostConfig.Mounts.$.ReadOnly", true);
     }
-    if (m->kind == DKR_MOUNT_ANONYMOUS && !m->is_seeded) {
+    if (m->kind == MU_MOUNT_ANONYMOUS && !m->is_seeded) {
         dkr_fields_bool(f, "HostConfig.Mounts.$.VolumeOptions.NoCopy", true);
     }
     put_number(f, "HostConfig.Mounts.$.TmpfsOptions.SizeBytes", m->tmpfs_bytes);
@@ -181,8 +178,8 @@ static void put_long_mount(struct dkr_fields *f, const struct dkr_mount *m)
 
 /* A Bind (as in "docker run -v") creates a missing host directory. But its syntax allows
  * no colon in a path, so such paths become a Mount. */
-static void put_bind(struct dkr_fields *f,
-                     const struct dkr_mount *m,
+static void put_bind(struct mu_engine_fields *f,
+                     const struct mu_mount *m,
                      bool is_mount_preferred,
                      unsigned api)
 {
@@ -201,7 +198,7 @@ static void put_bind(struct dkr_fields *f,
  * container gets the directory as such a volume. It has no name, and goes with the
  * container. The engine unmounts the directory before that, so the data stays. Later
  * containers get a plain bind, which keeps the engine's removals away from the data. */
-static void put_seeded(struct dkr_fields *f, const struct dkr_mount *m)
+static void put_seeded(struct mu_engine_fields *f, const struct mu_mount *m)
 {
     static const char options[] =
         "HostConfig.Mounts.$.VolumeOptions.DriverConfig.Options.*";
@@ -215,29 +212,23 @@ static void put_seeded(struct dkr_fields *f, const struct dkr_mount *m)
 
 /* container/filled.h may empty the volume before the create call. The order matters,
  * because a cancelled launch may be doing that right now. */
-static bool may_be_empty(const struct dkr_mount *m)
+static bool may_be_empty(const struct mu_mount *m)
 {
     return (m->refill_image != NULL && plug_refill_is_due(m->source, m->refill_image)) ||
            plug_is_empty_directory(m->source);
 }
 
-static void put_mount(struct dkr_fields *f,
-                      const struct dkr_mount *m,
-                      const char *pins,
-                      unsigned api_version)
+static void
+put_mount(struct mu_engine_fields *f, const struct mu_mount *m, unsigned api_version)
 {
     if (m->is_long_form) {
         put_long_mount(f, m);
-    } else if (m->kind == DKR_MOUNT_ANONYMOUS) {
+    } else if (m->kind == MU_MOUNT_ANONYMOUS) {
         dkr_fields_empty(f, "Volumes.*", m->target);
-    } else if (m->kind == DKR_MOUNT_TMPFS) {
+    } else if (m->kind == MU_MOUNT_TMPFS) {
         dkr_fields_string(f, "HostConfig.Tmpfs.*", m->target, m->options);
-    } else if (pins != NULL && m->volume_index.is_given &&
-               plug_part_of(m->source) != NULL) {
-        struct dkr_mount pinned = *m;
-        pinned.source = plug_format("%s/%lld", pins, (long long)m->volume_index.value);
-        put_bind(f, &pinned, true, api_version);
-        free(pinned.source);
+    } else if (m->is_pinned) {
+        put_bind(f, m, true, api_version);
     } else if (m->is_seeded && may_be_empty(m)) {
         put_seeded(f, m);
     } else {
@@ -245,14 +236,13 @@ static void put_mount(struct dkr_fields *f,
     }
 }
 
-void dkr_spec_encode(struct dkr_description *d,
-                     const char *pins,
+void dkr_spec_encode(struct mu_container_description *d,
                      unsigned api_version,
-                     struct dkr_fields *out)
+                     struct mu_engine_fields *out)
 {
     put_process(out, d);
     for (size_t i = 0; i < d->mount_count; i++) {
-        put_mount(out, &d->mounts[i], pins, api_version);
+        put_mount(out, &d->mounts[i], api_version);
     }
     put_network(out, d);
     put_limits(out, &d->limits);
@@ -277,41 +267,25 @@ static void build_labels(struct build *b)
     dkr_fields_string(b->fields, "Labels.*", "MESOS_TASK_ID", b->task->id.s);
 }
 
-static int build_joins(struct build *b, const char *network, struct mu_error *err)
+static void build_joins(struct build *b)
 {
-    const struct mu_pairs *list = &b->container->parameters;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct mu_pair *p = &list->v[i];
-        bool is_network = plug_option_is_in(" join-network ", p->key);
-        if (!plug_option_is_in(PLUG_OPTIONS_JOIN, p->key)) {
-            continue;
-        }
-        if (p->value == NULL || !dkr_equal(p->value, plug_partner_name(list))) {
-            return mu_fail(err, MU_E_INVALID,
-                           "all docker parameters 'join-...' must name the same app");
-        }
-        if (is_network && !dkr_equal(network, "none")) {
-            return mu_fail(
-                err, MU_E_INVALID,
-                "docker parameter 'join-network' needs the network mode 'none'");
-        }
-        if (b->options->partner != NULL) {
+    static const char *const modes[MU_NAMESPACE_COUNT] = {
+        [MU_NAMESPACE_NETWORK] = "HostConfig.NetworkMode",
+        [MU_NAMESPACE_PID] = "HostConfig.PidMode",
+        [MU_NAMESPACE_IPC] = "HostConfig.IpcMode"};
+    for (size_t i = 0; b->options->partner != NULL && i < MU_NAMESPACE_COUNT; i++) {
+        if (b->conduct->joins[i]) {
             mu_auto_free char *mode = plug_format("container:%s", b->options->partner);
-            const char *path = is_network ? "HostConfig.NetworkMode"
-                               : plug_option_is_in(" join-pid ", p->key)
-                                   ? "HostConfig.PidMode"
-                                   : "HostConfig.IpcMode";
-            dkr_fields_string(b->fields, path, NULL, mode);
+            dkr_fields_string(b->fields, modes[i], NULL, mode);
         }
     }
-    if (plug_option_find(list, " share-ipc ") != NULL &&
+    if (b->conduct->shares[MU_NAMESPACE_IPC].count > 0 &&
         dkr_fields_find(b->fields, "HostConfig.IpcMode") == NULL) {
         dkr_fields_string(b->fields, "HostConfig.IpcMode", NULL, "shareable");
     }
-    return 0;
 }
 
-static void put_log_size(struct dkr_fields *f, uint64_t file_bytes)
+static void put_log_size(struct mu_engine_fields *f, uint64_t file_bytes)
 {
     char text[24];
     uint64_t size = file_bytes < log_min ? log_min : file_bytes;
@@ -326,21 +300,18 @@ static void put_log_size(struct dkr_fields *f, uint64_t file_bytes)
  * that file at each rotation, and a burst would pass through several small files. */
 static void widen_engine_log(const struct build *b)
 {
-    const struct dkr_log_size size = dkr_params_log_size(&b->container->parameters);
-    if (size.file_bytes == 0 || !size.is_in_files ||
-        (size.files >= LOG_FILES && size.file_bytes >= log_min)) {
-        return;
+    const struct mu_container_conduct *c = b->conduct;
+    if (c->log_files > 0 && (c->log_files < LOG_FILES || c->log_file_bytes < log_min)) {
+        put_log_size(b->fields, c->log_max_bytes / LOG_FILES);
     }
-    uint64_t all = dkr_params_output_max(&b->container->parameters, 0);
-    put_log_size(b->fields, all / LOG_FILES);
 }
 
-static int build_all(struct build *b, struct dkr_description *d, struct mu_error *err)
+static int
+build_all(struct build *b, struct mu_container_description *d, struct mu_error *err)
 {
     const struct dkr_spec_options *options = b->options;
-    unsigned api_version = options->common.api_version;
-    if (options->common.private_network == NULL &&
-        dkr_equal(d->network, DKR_PRIVATE_NETWORK)) {
+    unsigned api_version = options->common.options.api_version;
+    if (!d->joins_private_network && dkr_equal(d->network, DKR_PRIVATE_NETWORK)) {
         return mu_fail(
             err, MU_E_INVALID,
             "the network '" DKR_PRIVATE_NETWORK
@@ -349,21 +320,16 @@ static int build_all(struct build *b, struct dkr_description *d, struct mu_error
     /* The sandbox exists, so it can be a Mount, which allows all characters. */
     mu_auto_free char *source = plug_strdup(b->in->sandbox);
     char writable[] = "rw";
-    const struct dkr_mount sandbox = {.kind = DKR_MOUNT_BIND,
-                                      .source = source,
-                                      .target = d->sandbox_directory,
-                                      .options = writable};
+    const struct mu_mount sandbox = {.kind = MU_MOUNT_BIND,
+                                     .source = source,
+                                     .target = d->sandbox_directory,
+                                     .options = writable};
     put_bind(b->fields, &sandbox, true, api_version);
-    mu_auto_free char *pins =
-        options->pins_parts ? dkr_spec_pins(b->in->agent_label, b->in->id.s) : NULL;
-    dkr_spec_encode(d, pins, api_version, b->fields);
+    dkr_spec_encode(d, api_version, b->fields);
     widen_engine_log(b);
-    int rc = build_joins(b, d->network, err);
-    if (rc < 0) {
-        return rc;
-    }
+    build_joins(b);
     build_labels(b);
-    return dkr_hooks_check(&b->container->parameters, err);
+    return 0;
 }
 
 int dkr_spec_build(const struct mu_container_spec *in,
@@ -372,17 +338,18 @@ int dkr_spec_build(const struct mu_container_spec *in,
                    struct mu_error *err)
 {
     char name[DKR_NAME_MAX];
-    struct dkr_describe_options common = options->common;
+    struct dkr_host_settings common = options->common;
+    DKR_AUTO_CONDUCT(conduct, in->task);
     struct dkr_spec made = {0};
     struct build b = {.in = in,
                       .task = in->task,
-                      .container = &in->task->container,
+                      .conduct = conduct,
                       .options = options,
                       .fields = &made.fields};
     dkr_spec_name(&in->id, options->has_own_prefix, name);
-    common.container_name = name;
+    common.options.container_name = name;
     int rc = dkr_describe(in, &common, &made.description, err);
-    if (rc < 0 || (rc = build_all(&b, &made.description, err)) < 0) {
+    if (rc < 0 || (rc = build_all(&b, made.description, err)) < 0) {
         dkr_spec_release(&made);
         return rc;
     }
@@ -392,7 +359,7 @@ int dkr_spec_build(const struct mu_container_spec *in,
 
 bool dkr_spec_bound_log(struct dkr_spec *spec, uint64_t output_max)
 {
-    struct dkr_fields *f = &spec->fields;
+    struct mu_engine_fields *f = &spec->fields;
     if (output_max == 0 || dkr_fields_find(f, "HostConfig.LogConfig.Type") != NULL ||
         dkr_fields_find(f, "HostConfig.LogConfig.Config.*") != NULL) {
         /* The task's own choice of a log wins. */
@@ -406,6 +373,6 @@ bool dkr_spec_bound_log(struct dkr_spec *spec, uint64_t output_max)
 void dkr_spec_release(struct dkr_spec *spec)
 {
     dkr_fields_release(&spec->fields);
-    dkr_description_release(&spec->description);
+    mu_container_description_destroy(spec->description);
     *spec = (struct dkr_spec){0};
 }

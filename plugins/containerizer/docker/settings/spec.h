@@ -1,5 +1,5 @@
-/* Encodes the description of a task's container (containers/docker/describe.h) as fields
- * of the Engine API, and adds what only an engine's containers have.
+/* Encodes the description of a task's container (containers/docker/host_settings.h) as
+ * fields of the Engine API, and adds what only an engine's containers have.
  *
  * This code finds every error of a DOCKER container that can be found without asking the
  * engine. So the plugin's can_run() uses it, too. */
@@ -8,7 +8,7 @@
 
 #include <muster/kind/containerizer.h>
 
-#include "containers/docker/describe.h"
+#include "containers/docker/host_settings.h"
 
 #define DKR_LABEL_AGENT "muster.agent"
 #define DKR_LABEL_CONTAINER "muster.container_id"
@@ -19,19 +19,15 @@
 #define DKR_NAME_MAX (sizeof(DKR_OWN_PREFIX) + sizeof(struct mu_container_id))
 
 struct dkr_spec_options {
-    struct dkr_describe_options common; /* without container_name */
-    const char *partner; /* the engine's id (containers/partners.h); NULL: none */
+    struct dkr_host_settings common; /* without container_name */
+    const char *partner; /* the engine's id of the partner's container; NULL: none */
     bool has_own_prefix; /* DKR_OWN_PREFIX */
-    bool pins_parts;     /* see container/parts.h */
 };
 
-#define DKR_PINS "/volume_parts/"
-/* The directory with a container's pins. The caller frees it. */
-char *dkr_spec_pins(const char *work_dir, const char *container_id);
-
 struct dkr_spec {
-    struct dkr_fields fields;
-    struct dkr_description description; /* its engine_fields have moved to `fields` */
+    struct mu_engine_fields fields;
+    struct mu_container_description
+        *description; /* its engine_fields have moved to `fields` */
 };
 
 /* MU_E_INVALID: the task is wrong, and err says why. On success the caller releases
@@ -53,16 +49,14 @@ void dkr_spec_name(const struct mu_container_id *id,
                    bool has_own_prefix,
                    char out[DKR_NAME_MAX]);
 
-/* Append the fields of a description, and take its engine_fields. `pins` is from
- * dkr_spec_pins(), or NULL. */
-void dkr_spec_encode(struct dkr_description *d,
-                     const char *pins,
+/* Append the fields of a description, and take its engine_fields. */
+void dkr_spec_encode(struct mu_container_description *d,
                      unsigned api_version,
-                     struct dkr_fields *out);
-/* Append the fields of dkr_describe_limits(). */
+                     struct mu_engine_fields *out);
+/* Append the fields of mu_container_describe_limits(). */
 void dkr_spec_limits(const struct mu_resources *resources,
                      const struct mu_limits *limits,
                      bool enable_cfs,
-                     struct dkr_fields *out);
+                     struct mu_engine_fields *out);
 
 #endif

@@ -166,7 +166,7 @@ void nat_limits_make(const struct nat_layout *layout,
 
 static void put_docker_cpu(const struct nat_layout *l,
                            const char *id,
-                           const struct dkr_limits *limits,
+                           const struct mu_container_limits *limits,
                            struct mu_pairs *out)
 {
     int64_t shares = clamp(limits->cpu_shares.value, SHARES_MIN, SHARES_MAX);
@@ -196,7 +196,7 @@ static void put_docker_cpu(const struct nat_layout *l,
 
 static void put_docker_memory(const struct nat_layout *l,
                               const char *id,
-                              const struct dkr_limits *limits,
+                              const struct mu_container_limits *limits,
                               struct mu_pairs *out)
 {
     const char *parent = l->is_v2 ? l->unified : l->memory;
@@ -232,7 +232,7 @@ static void put_docker_memory(const struct nat_layout *l,
 
 void nat_limits_make_docker(const struct nat_layout *layout,
                             const char *id,
-                            const struct dkr_limits *limits,
+                            const struct mu_container_limits *limits,
                             struct mu_pairs *out_settings)
 {
     if (layout->has_cpu) {

@@ -61,7 +61,7 @@ void nat_limits_make(const struct nat_layout *layout,
 /* The same for a container of the type DOCKER, with Docker's defaults. */
 void nat_limits_make_docker(const struct nat_layout *layout,
                             const char *id,
-                            const struct dkr_limits *limits,
+                            const struct mu_container_limits *limits,
                             struct mu_pairs *out_settings);
 /* The requested memory in bytes. 0: none is requested. */
 int64_t nat_limits_memory_bytes(const struct mu_resources *resources);

@@ -7,7 +7,6 @@
 
 #include "cgroups/cgroups.h"
 #include "containers/docker/host_names.h"
-#include "containers/docker/variables.h"
 #include "docker_type/preparation.h"
 #include "docker_type/settings.h"
 #include "images/images.h"
@@ -47,6 +46,7 @@ struct nat_container *nat_container_create(struct nat_instance *n,
     nat_machine_init(&c->machine, &n->machine_config);
     if (spec != NULL) {
         c->task = mu_task_info_ref(spec->task);
+        c->conduct = mu_container_conduct_create(spec->task);
         c->sandbox = plug_strdup(spec->sandbox);
         c->label = plug_strdup(spec->agent_label);
         mu_pairs_copy(&c->env, spec->env);
@@ -67,7 +67,7 @@ any_holds_name(const void *instance, const struct mu_task_info *task, const char
         for (const struct nat_container *c = n->buckets[b]; c != NULL; c = c->next) {
             /* A recovered container has its name only in the settings from its image. */
             const char *held =
-                c->docker != NULL ? c->docker->description.host_name : NULL;
+                c->docker != NULL ? c->docker->description->host_name : NULL;
             held = c->rootfs != NULL ? c->rootfs->host_name : held;
             if (held != NULL && c->machine.state < NAT_IS_EXITED &&
                 dkr_host_name_is_held(c->task, held, task, name)) {
@@ -111,7 +111,7 @@ bool nat_container_is_running(const struct nat_container *c)
 
 const char *nat_container_inside(const struct nat_container *c)
 {
-    return c->docker != NULL ? c->docker->description.sandbox_directory
+    return c->docker != NULL ? c->docker->description->sandbox_directory
                              : c->n->sandbox_directory;
 }
 
@@ -129,6 +129,7 @@ void nat_container_free(struct nat_container *c)
     PLUG_UNLINK(&c->n->buckets[nat_container_bucket(c->id.s)], c);
     count_roots(c, -1);
     mu_task_info_unref(c->task);
+    mu_container_conduct_destroy(c->conduct);
     mu_pairs_release(&c->env);
     nat_rights_release(&c->rights);
     nat_rootfs_free(c->rootfs);
@@ -233,7 +234,6 @@ void nat_report_launched(struct nat_container *c, int code, const char *text)
     mu_launched_cb cb = c->launched_cb;
     c->launched_cb = NULL;
     if (cb != NULL && c->docker != NULL) {
-        text = code < 0 ? dkr_variables_hide(c->task, text) : text;
         nat_report_to_client(c, code < 0 ? text : NULL);
     }
     if (cb != NULL && code == 0) {

@@ -6,6 +6,8 @@
 #ifndef NAT_CONTAINER_H
 #define NAT_CONTAINER_H
 
+#include <muster/container.h>
+
 #include "codec.h"
 #include "instance.h"
 #include "machine.h"
@@ -43,6 +45,7 @@ struct nat_container {
     struct nat_machine machine;
     struct mu_container_id id;
     struct mu_task_info *task; /* NULL: an orphan (recovery.h) */
+    struct mu_container_conduct *conduct;
     char *sandbox, *label, *state_dir;
     struct mu_pairs env;
     int64_t cpus_limit_milli;

@@ -6,7 +6,7 @@
 
 #include "codec.h"
 #include "container.h"
-#include "containers/docker/describe.h"
+#include "containers/docker/host_settings.h"
 #include "containers/handover.h"
 #include "containers/images/credentials.h"
 #include "docker_type/client.h"
@@ -41,7 +41,8 @@ struct rights_request {
 static int find_docker_rights(struct rights_request *r)
 {
     const struct nat_container *c = r->c;
-    int is_of_task = dkr_describe_user(r->task, c->docker->description.user, &r->err);
+    int is_of_task =
+        plug_user_applies(r->task->command.user, c->docker->description->user, &r->err);
     if (is_of_task < 0) {
         return is_of_task;
     }

@@ -40,7 +40,7 @@ static const char *network_name_of(const struct nat_container *c)
 {
     const struct mu_container_info *info = info_of(c->task);
     if (c->docker != NULL) {
-        const char *name = c->docker->description.network;
+        const char *name = c->docker->description->network;
         if (strcmp(name, "host") == 0 || strcmp(name, "none") == 0) {
             return NULL;
         }
@@ -149,7 +149,7 @@ void nat_container_connect(struct nat_container *c, void (*then)(struct nat_cont
     const struct nat_network_ask ask = {
         .key = key.s,
         .name = network_name_of(c),
-        .ports = c->docker != NULL ? &c->docker->description.ports : &info->ports,
+        .ports = c->docker != NULL ? &c->docker->description->ports : &info->ports,
         .hostname = info->hostname,
         .resolvers = resolvers,
         .private_task = plug_task_member(c->task) != NULL ? c->task : NULL,

@@ -122,7 +122,7 @@ static void adapt_to_docker(struct nat_start *st, struct nat_container *c)
         st->has_client = true;
         st->spawn.mode = NAT_CLIENT_MODE;
         st->window = c->client_calls->take_streams(c, st->fds + 1);
-    } else if (c->docker->description.waits_for_client) {
+    } else if (c->docker->description->waits_for_client) {
         st->code = mu_fail(&st->err, MU_E_UNAVAILABLE, NAT_NO_CLIENT);
     }
 }

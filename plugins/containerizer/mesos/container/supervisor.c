@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "codec.h"
-#include "containers/docker/params.h"
+#include "containers/docker/host_settings.h"
 #include "docker_type/launch.h"
 #include "docker_type/settings.h"
 #include "exec/exec.h"
@@ -261,7 +261,7 @@ static bool encode_docker(const struct nat_container *c,
                           struct nat_launch *launch,
                           struct nat_out *out)
 {
-    const struct dkr_description *d = &c->docker->description;
+    const struct mu_container_description *d = c->docker->description;
     launch->docker_limits = &d->limits;
     launch->flags |= nat_docker_flags(c);
     launch->resolvers = NULL;
@@ -299,8 +299,7 @@ encode(const struct nat_container *c, const struct nat_start *st, struct nat_out
         .confine = c->rights.confine != NULL ? c->rights.confine : &n->confine,
         .descriptors_soft = n->descriptors_soft,
         .descriptors_hard = n->descriptors_hard,
-        .output_max =
-            dkr_params_output_max(&c->task->container.parameters, n->output_max),
+        .output_max = dkr_output_max(c->conduct, n->output_max),
         .shm_bytes = asked.shm_bytes,
         .flags = (n->has_namespaces ? asked.flags : flags_without_namespaces(c->task)) |
                  (s->is_in_namespaces ? NAT_NAMESPACES : 0u) |

@@ -4,7 +4,6 @@
 #include <signal.h>
 
 #include "container/supervisor.h"
-#include "containers/compose_labels.h"
 #include "exec/attach.h"
 #include "exec/pipes.h"
 #include "kit/alloc.h"
@@ -163,37 +162,35 @@ static void on_client_launched(struct nat_container *c, const char *failure)
 }
 
 int nat_client_attach(void *instance,
-                      const struct plug_entry *e,
-                      struct plug_entered *out,
+                      const struct mu_container_id *id,
+                      const struct mu_exec_spec *terminal,
+                      const struct mu_exec_events *client_events,
+                      void *arg,
+                      struct mu_attachment *out,
                       struct mu_error *err)
 {
-    static const struct plug_entered_calls calls = {write_to_command, drop_run_client,
-                                                    pause_command, resize_command};
     static const struct nat_pipes_events events = {on_command_output, on_command_writable,
                                                    on_streams_closed, on_command_silent};
     static const struct nat_client_calls for_container = {give_client_streams,
                                                           on_client_launched};
     struct nat_instance *n = instance;
-    struct nat_container *c = nat_container_find(n, e->container_id);
+    struct nat_container *c = nat_container_find(n, id->s);
     if (c == NULL || c->docker == NULL || n->is_stopping) {
         return mu_fail(err, MU_E_NOT_FOUND,
                        "the task has no container of the type DOCKER");
     }
-    const char *lock = mu_pairs_get(&c->task->labels, PLUG_LABEL_ATTACHED);
-    if (lock == NULL || c->client_calls != NULL || c->launched_cb == NULL) {
+    if (!c->conduct->waits_for_client || c->client_calls != NULL ||
+        c->launched_cb == NULL) {
         return mu_fail(err, MU_E_INVALID, "the container waits for no client");
-    }
-    if (strcmp(lock, plug_attach_lock(e->key).s) != 0) {
-        return mu_fail(err, MU_E_INVALID, "the container waits for another client");
     }
     struct nat_run_client *k = PLUG_NEW(struct nat_run_client);
     k->n = n;
     k->id = c->id;
-    k->events = e->events;
-    k->arg = e->arg;
-    k->has_tty = c->docker->description.has_tty.is_on;
-    k->rows = e->spec->rows;
-    k->columns = e->spec->columns;
+    k->events = client_events;
+    k->arg = arg;
+    k->has_tty = c->docker->description->has_tty.is_on;
+    k->rows = terminal->rows;
+    k->columns = terminal->columns;
     int rc = nat_pipes_open_relay(&k->pipes, n->loop, k->has_tty, k->supervisor_fds,
                                   &events, k);
     if (rc < 0) {
@@ -205,7 +202,8 @@ int nat_client_attach(void *instance,
     c->client = k;
     c->client_calls = &for_container;
     nat_preparation_on_client(c);
-    *out = (struct plug_entered){&calls, k};
+    *out = (struct mu_attachment){k, write_to_command, drop_run_client, pause_command,
+                                  resize_command};
     return 0;
 }
 

@@ -169,20 +169,20 @@ int nat_confinement_find(struct nat_confinement *c,
                          struct nat_rights *rights,
                          struct mu_error *err)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     bool is_privileged = d->is_privileged.is_on;
-    bool has_apparmor = c->has_apparmor && !is_privileged && !d->security.lacks_apparmor;
+    bool has_apparmor = c->has_apparmor && !is_privileged && !d->lacks_apparmor;
     /* The operator's flags for native tasks apply in addition. */
     struct nat_confine made = {.has_bounding = true,
                                .bounding = docker->capabilities,
-                               .no_new_privs = d->security.no_new_privileges ||
-                                               c->n->confine.no_new_privs,
+                               .no_new_privs =
+                                   d->no_new_privileges || c->n->confine.no_new_privs,
                                .rlimits = docker->rlimits,
                                .apparmor = has_apparmor ? NAT_APPARMOR_PROFILE : NULL,
                                .second_filter = &c->n->confine.filter};
     (void)pthread_mutex_lock(&c->lock);
     int rc = has_apparmor ? nat_apparmor_load(err) : 0;
-    if (rc == 0 && !is_privileged && !d->security.lacks_seccomp) {
+    if (rc == 0 && !is_privileged && !d->lacks_seccomp) {
         rc = copy_filter(c, docker->capabilities, &made.filter, err);
     }
     (void)pthread_mutex_unlock(&c->lock);

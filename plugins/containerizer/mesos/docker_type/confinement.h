@@ -23,7 +23,7 @@ MU_NODISCARD int nat_confinement_find(struct nat_confinement *c,
                                       struct nat_rights *rights,
                                       struct mu_error *err);
 /* For a task of the type MESOS: find its rights as nat_rights_find() does, and add
- * Docker's restrictions if the task has PLUG_LABEL_CONFINED. Blocks. */
+ * Docker's restrictions if the task has `is_confined`. Blocks. */
 MU_NODISCARD int nat_confinement_find_mesos(struct nat_confinement *c,
                                             const struct mu_task_info *task,
                                             struct nat_rights *rights,

@@ -4,10 +4,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "containers/compose_labels.h"
+#include "codec.h"
 #include "containers/docker/hidden_data.h"
 #include "containers/docker/text.h"
-#include "containers/task_network.h"
 #include "name_files.h"
 #include "network/networks.h"
 #include "settings.h"
@@ -17,7 +16,7 @@ enum { OPEN_FILES_MAX = 1 << 20 };
 
 uint32_t nat_docker_flags(const struct nat_container *c)
 {
-    const struct dkr_description *d = &c->docker->description;
+    const struct mu_container_description *d = c->docker->description;
     const struct {
         bool holds;
         uint32_t flag;
@@ -26,8 +25,7 @@ uint32_t nat_docker_flags(const struct nat_container *c)
         {d->has_init.is_on, NAT_INIT},
         {d->is_read_only.is_on, NAT_READ_ONLY},
         {dkr_equal(d->network, "none"), NAT_NO_NETWORK},
-        {mu_pairs_get(&c->task->labels, PLUG_LABEL_DOCKER_STOP) != NULL,
-         NAT_SIGNALS_FIRST},
+        {c->conduct->signals_only_first_process, NAT_SIGNALS_FIRST},
         {d->has_open_stdin.is_on, NAT_OPEN_STDIN},
         {d->waits_for_client, NAT_CLIENT},
     };
@@ -73,21 +71,24 @@ plan_default(struct mount_plan *p, unsigned flags, const char *target, const cha
     plan_mount(p, flags, target, source);
 }
 
-static void plan_mount_of_task(struct mount_plan *p, const struct dkr_mount *m)
+static void plan_mount_of_task(struct mount_plan *p, const struct mu_mount *m)
 {
     unsigned flags = (m->is_read_only ? NAT_MOUNT_READ_ONLY : 0u) |
                      (m->is_seeded ? NAT_MOUNT_SEEDED : 0u) |
                      (m->refill_image != NULL ? NAT_MOUNT_REFILLED : 0u);
     MU_AUTO_BUF(options, SIZE_MAX);
+    mu_auto_free char *source = NULL;
     switch (m->kind) {
-    case DKR_MOUNT_BIND:
+    case MU_MOUNT_BIND:
         flags |= m->is_long_form ? 0u : NAT_MOUNT_CREATES;
-        plan_mount(p, flags | NAT_MOUNT_BIND, m->target, m->source);
+        source =
+            nat_encode_source(m->subpath != NULL ? m->volume : m->source, m->subpath);
+        plan_mount(p, flags | NAT_MOUNT_BIND, m->target, source);
         break;
-    case DKR_MOUNT_ANONYMOUS:
+    case MU_MOUNT_ANONYMOUS:
         plan_mount(p, flags | NAT_MOUNT_ANONYMOUS, m->target, "");
         break;
-    case DKR_MOUNT_TMPFS:
+    case MU_MOUNT_TMPFS:
         (void)mu_buf_puts(&options, m->options != NULL ? m->options : "");
         if (m->tmpfs_bytes.value > 0) {
             (void)mu_buf_printf(&options, ",size=%lld", (long long)m->tmpfs_bytes.value);
@@ -104,14 +105,13 @@ static void plan_mount_of_task(struct mount_plan *p, const struct dkr_mount *m)
 static void
 plan_name_files(struct mount_plan *p, const struct nat_container *c, const char *name)
 {
-    const struct dkr_description *d = &c->docker->description;
+    const struct mu_container_description *d = c->docker->description;
     unsigned flags = NAT_MOUNT_TEXT | (d->is_read_only.is_on ? NAT_MOUNT_READ_ONLY : 0u);
     const struct nat_network *network = c->network;
     mu_auto_free char *hosts =
         nat_name_files_hosts(d, network != NULL ? nat_network_address(network) : "",
                              network != NULL ? nat_network_gateway(network) : "");
-    mu_auto_free char *resolvers =
-        nat_name_files_resolvers(d, plug_task_member(c->task) != NULL);
+    mu_auto_free char *resolvers = nat_name_files_resolvers(d, d->joins_private_network);
     mu_auto_free char *line = plug_format("%s\n", name);
     plan_default(p, flags, "/etc/hosts", hosts);
     plan_default(p, flags, "/etc/hostname", line);
@@ -141,16 +141,18 @@ static int compare_mounts(const void *a, const void *b)
 static void plan_image_parts(struct mount_plan *p, const struct nat_container *c)
 {
     struct mu_strings targets = {0};
-    struct mu_pairs parts = {0};
+    struct dkr_image_parts parts = {0};
     for (size_t i = 0; i < p->count; i++) {
         mu_strings_add(&targets, p->v[i].target);
     }
     dkr_hidden_data_parts(c->task, &targets, &c->rootfs->volumes, &parts);
     for (size_t i = 0; i < parts.count; i++) {
+        mu_auto_free char *source =
+            nat_encode_source(parts.v[i].volume, parts.v[i].subpath);
         plan_mount(p, NAT_MOUNT_BIND | NAT_MOUNT_VISIBLE | NAT_MOUNT_SEEDED,
-                   parts.v[i].key, parts.v[i].value);
+                   parts.v[i].target, source);
     }
-    mu_pairs_release(&parts);
+    dkr_image_parts_release(&parts);
     mu_strings_release(&targets);
 }
 
@@ -183,7 +185,7 @@ static void warn_of_hidden_data(const struct nat_container *c,
 static void
 put_mounts(const struct nat_container *c, const char *host_name, struct nat_out *out)
 {
-    const struct dkr_description *d = &c->docker->description;
+    const struct mu_container_description *d = c->docker->description;
     struct mount_plan p = {0};
     plan_mount(&p, NAT_MOUNT_BIND, d->sandbox_directory, c->sandbox);
     const char *refill_image = NULL;
@@ -234,7 +236,7 @@ static void put_device(const char *source,
 void nat_docker_encode(const struct nat_container *c, struct nat_out *out)
 {
     static const uint8_t no_flags = 0;
-    const struct dkr_description *d = &c->docker->description;
+    const struct mu_container_description *d = c->docker->description;
     char of_host[HOST_NAME_MAX + 1] = "";
     (void)gethostname(of_host, sizeof(of_host) - 1); /* the buffer is large enough */
     const char *name =
@@ -267,7 +269,7 @@ void nat_docker_encode_process(const struct nat_container *c, struct nat_out *ou
 {
     char score[24];
     (void)snprintf(score, sizeof(score), "%lld", /* fits */
-                   (long long)c->docker->description.oom_score.value);
+                   (long long)c->docker->description->oom_score.value);
     nat_out_text(out, NAT_KEY_OOM_SCORE, score);
     /* The helper stays within the agent's own hard limit. */
     nat_out_u64(out, NAT_KEY_FILES_SOFT, OPEN_FILES_MAX);

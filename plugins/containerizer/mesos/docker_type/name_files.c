@@ -35,7 +35,7 @@ static char *address_of_entry(const char *entry)
     return has_brackets ? plug_copy(address + 1, len - 2) : plug_strdup(address);
 }
 
-int nat_name_files_check(const struct dkr_description *d, struct mu_error *err)
+int nat_name_files_check(const struct mu_container_description *d, struct mu_error *err)
 {
     const char *const names[] = {d->host_name, d->domain_name};
     for (size_t i = 0; i < PLUG_COUNT_OF(names); i++) {
@@ -73,7 +73,7 @@ static void put_file_of_host(const char *path, struct mu_buf *out)
     }
 }
 
-char *nat_name_files_hosts(const struct dkr_description *d,
+char *nat_name_files_hosts(const struct mu_container_description *d,
                            const char *address,
                            const char *gateway)
 {
@@ -129,7 +129,7 @@ static void put_setting(const char *keyword,
     }
 }
 
-char *nat_name_files_resolvers(const struct dkr_description *d, bool is_private)
+char *nat_name_files_resolvers(const struct mu_container_description *d, bool is_private)
 {
     MU_AUTO_BUF(text, SIZE_MAX);
     MU_AUTO_BUF(of_host, SIZE_MAX);

@@ -8,12 +8,12 @@
 #include "containers/docker/description.h"
 
 /* Refuse names and addresses that do not fit into these files. */
-MU_NODISCARD int nat_name_files_check(const struct dkr_description *d,
+MU_NODISCARD int nat_name_files_check(const struct mu_container_description *d,
                                       struct mu_error *err);
 /* `address` and `gateway` are the container's, or "". */
-char *nat_name_files_hosts(const struct dkr_description *d,
+char *nat_name_files_hosts(const struct mu_container_description *d,
                            const char *address,
                            const char *gateway);
-char *nat_name_files_resolvers(const struct dkr_description *d, bool is_private);
+char *nat_name_files_resolvers(const struct mu_container_description *d, bool is_private);
 
 #endif

@@ -23,7 +23,7 @@ static void finish_preparation(struct nat_preparation *p, int code, const char *
 static void on_preparation_due(void *arg)
 {
     struct nat_preparation *p = arg;
-    if (p->c->docker->description.waits_for_client && p->c->client == NULL) {
+    if (p->c->docker->description->waits_for_client && p->c->client == NULL) {
         finish_preparation(p, MU_E_UNAVAILABLE, NAT_NO_CLIENT);
     } else {
         finish_preparation(p, 0, "");
@@ -34,7 +34,7 @@ static void wait_for_client(struct nat_preparation *p)
 {
     const struct nat_container *c = p->c;
     const struct mu_host *h = c->n->host;
-    bool may_come = c->docker->description.waits_for_client && c->client_calls == NULL;
+    bool may_come = c->docker->description->waits_for_client && c->client_calls == NULL;
     h->timer_cancel(h, p->timer);
     p->timer =
         h->timer_start(h, may_come ? CLIENT_PATIENCE_MS : 0, on_preparation_due, p);

@@ -3,12 +3,11 @@
 #include <strings.h>
 
 #include "confine/capabilities.h"
-#include "containers/docker/describe.h"
-#include "containers/docker/engine_only.h"
+#include "containers/abilities.h"
+#include "containers/docker/host_settings.h"
 #include "containers/docker/text.h"
 #include "containers/oom.h"
 #include "containers/stop_plan.h"
-#include "containers/task_dns.h"
 #include "containers/task_network.h"
 #include "kit/texts.h"
 #include "name_files.h"
@@ -66,7 +65,7 @@ static int choose_capabilities(const struct nat_confine *flags,
                                struct nat_docker *docker,
                                struct mu_error *err)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     uint64_t added, dropped;
     int rc = read_capabilities(&d->added_capabilities, &added, err);
     if (rc < 0 || (rc = read_capabilities(&d->dropped_capabilities, &dropped, err)) < 0) {
@@ -97,7 +96,8 @@ static int choose_capabilities(const struct nat_confine *flags,
 /* ---- what the engine would refuse ---- */
 
 /* Any other sysctl would change the host. */
-static bool is_sysctl_of_container(const struct dkr_description *d, const char *name)
+static bool is_sysctl_of_container(const struct mu_container_description *d,
+                                   const char *name)
 {
     static const char *const of_ipc[] = {
         "kernel.msgmax", "kernel.msgmnb", "kernel.msgmni", "kernel.sem",
@@ -128,13 +128,14 @@ char *nat_docker_plain_path(const char *path)
     return plain.len > 0 ? mu_buf_take(&plain) : plug_strdup("/");
 }
 
-bool nat_docker_mount_yields(const struct dkr_mount *m)
+bool nat_docker_mount_yields(const struct mu_mount *m)
 {
-    return m->kind == DKR_MOUNT_ANONYMOUS && !m->is_long_form;
+    return m->kind == MU_MOUNT_ANONYMOUS && !m->is_long_form;
 }
 
 /* The later of two mounts would hide the earlier one, which may be meant to keep data. */
-static int check_repeated_targets(const struct dkr_description *d, struct mu_error *err)
+static int check_repeated_targets(const struct mu_container_description *d,
+                                  struct mu_error *err)
 {
     struct mu_strings seen = {0};
     mu_auto_free char *sandbox = nat_docker_plain_path(d->sandbox_directory);
@@ -157,7 +158,7 @@ static int check_repeated_targets(const struct dkr_description *d, struct mu_err
     return rc;
 }
 
-static int check_paths(const struct dkr_description *d, struct mu_error *err)
+static int check_paths(const struct mu_container_description *d, struct mu_error *err)
 {
     if (d->workdir != NULL && d->workdir[0] != '\0' && d->workdir[0] != '/') {
         return mu_fail(err, MU_E_INVALID, "the working directory '%s' is not absolute",
@@ -180,9 +181,9 @@ static int check_paths(const struct dkr_description *d, struct mu_error *err)
 
 static int read_limits(struct nat_docker *docker, struct mu_error *err)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     for (size_t i = 0; i < d->ulimit_count; i++) {
-        const struct dkr_ulimit *u = &d->ulimits[i];
+        const struct mu_ulimit *u = &d->ulimits[i];
         mu_auto_free char *text =
             plug_format("%s=%lld:%lld", u->name, (long long)u->soft, (long long)u->hard);
         if (!plug_rlimits_put(&docker->rlimits, text)) {
@@ -206,7 +207,7 @@ static int read_limits(struct nat_docker *docker, struct mu_error *err)
 
 static int read_rest(struct nat_docker *docker, struct mu_error *err)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     for (size_t i = 0; i < d->sysctls.count; i++) {
         if (!is_sysctl_of_container(d, d->sysctls.v[i].key)) {
             return mu_fail(
@@ -233,31 +234,18 @@ static int read_rest(struct nat_docker *docker, struct mu_error *err)
 static int describe(const struct nat_instance *n,
                     const struct mu_container_spec *spec,
                     const char *host_name,
-                    struct dkr_description *out,
+                    struct mu_container_description **out,
                     struct mu_error *err)
 {
-    const struct mu_task_info *task = spec->task;
-    bool is_private = plug_task_member(task) != NULL;
-    mu_auto_free char *name = plug_format(DKR_MESOS_PREFIX "%s", spec->id.s);
-    struct plug_dns dns = {0};
-    if (task->name_server != NULL) {
-        plug_task_dns(task->name_server, task->search_domains, &dns);
-    }
-    const struct dkr_describe_options options = {
-        .sandbox_directory = n->sandbox_directory,
-        .container_name = name,
-        /* No other server knows the names of the private network. */
-        .dns = is_private ? NULL : mu_flags_string(n->values, "default_container_dns"),
-        .task_dns = task->name_server != NULL ? &dns : NULL,
-        .private_network = is_private ? MU_PRIVATE_NETWORK : NULL,
-        .host_name = host_name,
-        .enable_cfs = n->limits.has_quota,
-        .limits_swap = n->limits.has_swap_limit,
-        .rlimits = n->confine.rlimits,
-        .host_memory_bytes = plug_host_memory_bytes()};
-    int rc = dkr_describe(spec, &options, out, err);
-    plug_dns_release(&dns);
-    return rc;
+    const struct dkr_host_settings settings = {
+        .options = {.sandbox_directory = n->sandbox_directory,
+                    .host_name = host_name,
+                    .limits_cpus = n->limits.has_quota,
+                    .limits_swap = n->limits.has_swap_limit,
+                    .host_memory_bytes = plug_host_memory_bytes()},
+        .dns = mu_flags_string(n->values, "default_container_dns"),
+        .rlimits = n->confine.rlimits};
+    return dkr_describe(spec, &settings, out, err);
 }
 
 int nat_docker_create(const struct nat_instance *n,
@@ -266,15 +254,14 @@ int nat_docker_create(const struct nat_instance *n,
                       struct nat_docker **out,
                       struct mu_error *err)
 {
-    MU_AUTO_BUF(setting, 4096);
-    if (plug_needs_engine(&spec->task->container, &setting)) {
-        return mu_fail(err, MU_E_UNSUPPORTED,
-                       "%s needs a Docker engine, and this host is native",
-                       mu_buf_str(&setting));
-    }
     struct nat_docker *docker = PLUG_NEW(struct nat_docker);
     docker->refs = 1;
     int rc = describe(n, spec, host_name, &docker->description, err);
+    if (rc == 0 && (docker->description->needs & PLUG_OF_ENGINE) != 0) {
+        rc = mu_fail(err, MU_E_UNSUPPORTED,
+                     "%s needs a Docker engine, and this host is native",
+                     docker->description->engine_setting);
+    }
     if (rc < 0 || (rc = choose_capabilities(&n->confine, docker, err)) < 0 ||
         (rc = read_rest(docker, err)) < 0) {
         nat_docker_unref(docker);
@@ -295,14 +282,14 @@ struct nat_docker *nat_docker_ref(struct nat_docker *docker)
 void nat_docker_unref(struct nat_docker *docker)
 {
     if (docker != NULL && --docker->refs == 0) {
-        dkr_description_release(&docker->description);
+        mu_container_description_destroy(docker->description);
         free(docker);
     }
 }
 
 struct nat_namespaces nat_docker_namespaces(const struct nat_docker *docker)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     return (struct nat_namespaces){
         .flags = (nat_docker_is_host(d->ipc_mode) ? NAT_HOST_IPC : NAT_OWN_IPC) |
                  (nat_docker_is_host(d->pid_mode) ? NAT_OWN_MOUNTS : 0u),
@@ -315,7 +302,7 @@ struct nat_namespaces nat_docker_namespaces(const struct nat_docker *docker)
 
 /* Return the last entry about this variable: "NAME=value", or "NAME" to remove it. */
 static const char *
-find_variable(const struct dkr_description *d, const char *name, size_t len)
+find_variable(const struct mu_container_description *d, const char *name, size_t len)
 {
     for (size_t i = d->env.count; i-- > 0;) {
         if (strcspn(d->env.v[i], "=") == len && strncmp(d->env.v[i], name, len) == 0) {
@@ -327,7 +314,7 @@ find_variable(const struct dkr_description *d, const char *name, size_t len)
 
 void nat_docker_environment(const struct nat_docker *docker, struct mu_pairs *out)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     for (size_t i = 0; i < d->env.count; i++) {
         const char *entry = d->env.v[i];
         size_t len = strcspn(entry, "=");
@@ -347,7 +334,7 @@ static void append_words(struct mu_strings *to, const struct mu_strings *from)
 
 /* The task's arguments replace the image's Cmd, and the task's entrypoint replaces both
  * the Entrypoint and the Cmd. */
-static void make_command(const struct dkr_description *d,
+static void make_command(const struct mu_container_description *d,
                          const struct nat_image *image,
                          struct mu_strings *out)
 {
@@ -375,7 +362,7 @@ int nat_docker_rootfs(const struct nat_docker *docker,
                       struct nat_rootfs **out,
                       struct mu_error *err)
 {
-    const struct dkr_description *d = &docker->description;
+    const struct mu_container_description *d = docker->description;
     struct nat_rootfs *r = PLUG_NEW(struct nat_rootfs);
     make_command(d, image, &r->argv);
     if (r->argv.count == 0) {
@@ -422,7 +409,7 @@ int nat_docker_find_user(const struct nat_docker *docker,
                          struct plug_user *out,
                          struct mu_error *err)
 {
-    const struct mu_strings *groups = &docker->description.added_groups;
+    const struct mu_strings *groups = &docker->description->added_groups;
     struct plug_user found, of_group;
     int rc = nat_passwd_find(layers, named, user, &found, err);
     for (size_t i = 0; rc == 0 && i < groups->count; i++) {

@@ -13,7 +13,7 @@
 
 struct nat_docker {
     unsigned refs;
-    struct dkr_description description;
+    struct mu_container_description *description;
     uint64_t capabilities; /* see confine/capabilities.h */
     struct plug_rlimits rlimits;
     int stop_signal; /* 0: the image decides */
@@ -52,7 +52,7 @@ MU_NODISCARD int nat_docker_find_user(const struct nat_docker *docker,
 /* The path without repeated and trailing slashes, so that equal paths are equal texts. */
 char *nat_docker_plain_path(const char *path);
 /* Whether another mount at the same path replaces this one, as it replaces a VOLUME. */
-bool nat_docker_mount_yields(const struct dkr_mount *m);
+bool nat_docker_mount_yields(const struct mu_mount *m);
 
 uint64_t nat_docker_default_capabilities(void);
 

@@ -336,7 +336,6 @@ static bool has_variable(const struct nat_container *c,
 
 static int encode(const struct nat_container *c,
                   const struct mu_exec_spec *spec,
-                  const struct nat_exec_options *options,
                   struct nat_out *out)
 {
     const struct nat_program program = {
@@ -357,11 +356,10 @@ static int encode(const struct nat_container *c,
             nat_out_text(out, NAT_KEY_ENV, "TERM=xterm");
         }
         nat_docker_encode_process(c, out);
-        nat_out_u64(out, NAT_KEY_FLAGS,
-                    NAT_DOCKER | (options->detaches ? NAT_DETACH : 0u));
+        nat_out_u64(out, NAT_KEY_FLAGS, NAT_DOCKER | (spec->detaches ? NAT_DETACH : 0u));
     }
-    if (options->workdir != NULL) {
-        nat_out_text(out, NAT_KEY_WORKDIR, options->workdir); /* the last one counts */
+    if (spec->workdir != NULL) {
+        nat_out_text(out, NAT_KEY_WORKDIR, spec->workdir); /* the last one counts */
     }
     return !out->failed;
 }
@@ -397,7 +395,6 @@ static void start_begin(struct mu_exec *x, const struct nat_container *c)
 
 int nat_exec_begin(const struct nat_container *c,
                    const struct mu_exec_spec *spec,
-                   const struct nat_exec_options *options,
                    const struct mu_exec_events *events,
                    void *arg,
                    struct mu_exec **out_exec,
@@ -419,17 +416,16 @@ int nat_exec_begin(const struct nat_container *c,
     mu_auto_free char *ptmx = c->docker != NULL
                                   ? path_in_supervisor(c, NAT_PTS_NAME "/ptmx")
                                   : plug_strdup(NAT_HOST_PTMX);
-    int rc = encode(c, spec, options, &x->ask)
-                 ? nat_pipes_open(&x->pipes, n->loop, spec, ptmx, x->program_fds,
-                                  &pipes_events, x)
-                 : -E2BIG;
+    int rc = encode(c, spec, &x->ask) ? nat_pipes_open(&x->pipes, n->loop, spec, ptmx,
+                                                       x->program_fds, &pipes_events, x)
+                                      : -E2BIG;
     if (rc < 0) {
         nat_out_release(&x->ask);
         free(x);
         return mu_fail(err, rc, "run '%s': %s", spec->argv[0], mu_strerror(rc));
     }
-    if (options->user != NULL) {
-        x->user = plug_strdup(options->user);
+    if (spec->user != NULL) {
+        x->user = plug_strdup(spec->user);
         x->root = path_in_supervisor(c, "root");
     }
     PLUG_DLIST_ADD(&n->execs, x);

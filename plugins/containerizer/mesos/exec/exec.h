@@ -13,16 +13,9 @@
 
 #include "container/container.h"
 
-/* What `muster compose exec` may choose in a container of the type DOCKER. */
-struct nat_exec_options {
-    const char *user, *workdir; /* NULL: those of the container */
-    bool detaches;              /* ended() follows the start, and the program goes on */
-};
-
 /* See the exec calls of struct mu_containerizer_ops. */
 int nat_exec_begin(const struct nat_container *c,
                    const struct mu_exec_spec *spec,
-                   const struct nat_exec_options *options,
                    const struct mu_exec_events *events,
                    void *arg,
                    struct mu_exec **out_exec,

@@ -13,12 +13,12 @@
 
 #include "containers/nest.h"
 #include "containers/private_dirs.h"
-#include "containers/volume_parts.h"
 #include "fault.h"
 #include "inside.h"
 #include "kit/files.h"
 #include "mount_calls.h"
 #include "procs.h"
+#include "subpath_mark.h"
 
 /* Hide our mounts from the host. But mounts that the operator adds on the host later are
  * still visible in the container. */
@@ -248,7 +248,7 @@ int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume
     if (in_parent != NULL) {
         return open_in_parent(spec, dir, in_parent);
     }
-    const char *part = plug_part_of(v->host);
+    const char *part = nat_subpath_of(v->host);
     if (part != NULL) {
         (void)snprintf(dir, sizeof(dir), "%.*s", (int)(part - v->host), v->host);
         return open_in_parent(spec, dir, part);
@@ -266,7 +266,7 @@ int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume
 int nat_volumes_make_part(const struct nat_spec *spec, const char *path)
 {
     char volume[PATH_MAX];
-    const char *part = plug_part_of(path);
+    const char *part = nat_subpath_of(path);
     if (part == NULL || (size_t)(part - path) >= sizeof(volume)) {
         errno = EINVAL;
         return -1;
@@ -446,7 +446,7 @@ static int bind_volume(const struct nat_spec *spec,
         rc = volume_fault(fault, v, errno, "container path");
     } else {
         /* A single file of a volume may be a device or a setuid program of a task. */
-        bool is_of_host = plug_part_of(v->host) == NULL;
+        bool is_of_host = nat_subpath_of(v->host) == NULL;
         bool is_for_devices = (is_of_host && !S_ISDIR(st.st_mode)) ||
                               strcmp(v->host, "/dev") == 0 ||
                               strncmp(v->host, "/dev/", 5) == 0;

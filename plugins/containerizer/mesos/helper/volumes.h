@@ -32,7 +32,7 @@ int nat_volumes_make(const struct nat_spec *spec, int root_fd, struct nat_fault 
 /* Open the host path of a volume with O_PATH, and create it if the container's type asks
  * for that. Returns -1 with errno on failure. */
 int nat_volumes_open_source(const struct nat_spec *spec, const struct nat_volume *v);
-/* Likewise open a part (containers/volume_parts.h) that is a directory, or create it. */
+/* Likewise open a part (subpath_mark.h) that is a directory, or create it. */
 int nat_volumes_make_part(const struct nat_spec *spec, const char *path);
 
 #endif

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "apps/moves.h"
 #include "containers/images/credentials.h"
 #include "images.h"
 #include "kit/alloc.h"
@@ -97,23 +96,30 @@ static void on_host_paths_checked(void *arg)
     free(c);
 }
 
+int nat_rehearse(void *instance,
+                 const struct mu_container_spec *spec,
+                 mu_status_cb cb,
+                 void *arg,
+                 struct mu_error *err)
+{
+    struct nat_instance *n = instance;
+    struct path_check *c = PLUG_NEW(struct path_check);
+    (void)err; /* cb reports all errors */
+    *c = (struct path_check){.cb = cb, .arg = arg};
+    /* With an image, the launch creates a missing path. */
+    if (spec->task->container.image == NULL) {
+        mu_volumes_copy(&c->volumes, &spec->task->container.volumes);
+    }
+    plug_jobs_work(&n->jobs, check_host_paths, on_host_paths_checked, c);
+    return 0;
+}
+
 int nat_ahead_begin(void *instance,
                     const struct mu_container_spec *spec,
                     mu_status_cb cb,
                     void *arg,
                     struct mu_error *err)
 {
-    if (plug_is_rehearsal(spec->task)) {
-        struct nat_instance *n = instance;
-        struct path_check *c = PLUG_NEW(struct path_check);
-        *c = (struct path_check){.cb = cb, .arg = arg};
-        /* With an image, the launch creates a missing path. */
-        if (spec->task->container.image == NULL) {
-            mu_volumes_copy(&c->volumes, &spec->task->container.volumes);
-        }
-        plug_jobs_work(&n->jobs, check_host_paths, on_host_paths_checked, c);
-        return 0;
-    }
     return ahead_start(&(struct nat_ahead){.n = instance, .cb = cb, .arg = arg}, spec,
                        err);
 }

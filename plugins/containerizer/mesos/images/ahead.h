@@ -24,5 +24,10 @@ int nat_ahead_progress(const struct nat_instance *in,
 /* Cancel the pull for this id, if there is one. id NULL: all pulls. The callback follows
  * with -ECANCELED. */
 void nat_ahead_cancel(struct nat_instance *in, const struct mu_container_id *id);
+int nat_rehearse(void *instance,
+                 const struct mu_container_spec *spec,
+                 mu_status_cb cb,
+                 void *arg,
+                 struct mu_error *err);
 
 #endif

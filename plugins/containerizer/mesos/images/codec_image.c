@@ -125,33 +125,3 @@ void nat_layer_list_release(struct nat_layer_list *list)
     mu_strings_release(&list->keys);
     mu_strings_release(&list->blobs);
 }
-
-/* ---- facts ---- */
-
-static json_t *pack_strings(const struct mu_strings *strings)
-{
-    json_t *list = json_array();
-    for (size_t i = 0; i < strings->count; i++) {
-        (void)json_array_append_new(list, json_string(strings->v[i]));
-    }
-    return list;
-}
-
-char *nat_encode_facts(const struct plug_oci_config *c, const struct mu_strings *digests)
-{
-    json_t *check = c->healthcheck != NULL ? json_loads(c->healthcheck, 0, NULL) : NULL;
-    /* A native host builds nothing. */
-    json_t *facts =
-        json_pack("{s:o, s:o?, s:o, s:s, s:b}", "volumes", pack_strings(&c->volumes),
-                  "healthcheck", check, "exposed_ports", pack_strings(&c->exposed_ports),
-                  "user", c->user != NULL ? c->user : "", "built", false);
-    if (c->platform.os[0] != '\0' && c->platform.architecture[0] != '\0') {
-        (void)json_object_set_new(
-            facts, "platform",
-            json_sprintf("%s/%s", c->platform.os, c->platform.architecture));
-    }
-    if (digests->count > 0) {
-        (void)json_object_set_new(facts, "digests", pack_strings(digests));
-    }
-    return dump_and_free(facts);
-}

@@ -1,4 +1,4 @@
-/* Reads and writes the JSON of the store, of the host's policy and of an image's facts.
+/* Reads and writes the JSON of the store and of the host's policy.
  * containers/images/codec_oci.h reads the JSON of images. Does no I/O. */
 #ifndef NAT_IMAGES_CODEC_IMAGE_H
 #define NAT_IMAGES_CODEC_IMAGE_H
@@ -31,9 +31,5 @@ MU_NODISCARD int nat_decode_layer_list(const char *text,
                                        struct nat_layer_list *out,
                                        struct mu_error *err);
 void nat_layer_list_release(struct nat_layer_list *list);
-
-/* The response of POST /muster/image-facts, which the caller frees. `digests` are the
- * image's names of the form REPOSITORY@DIGEST. */
-char *nat_encode_facts(const struct plug_oci_config *c, const struct mu_strings *digests);
 
 #endif

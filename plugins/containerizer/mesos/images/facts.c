@@ -5,114 +5,69 @@
 
 #include "containerizer.h"
 #include "images.h"
+#include "instance.h"
 #include "kit/alloc.h"
 
-struct inspection {
-    struct plug_question *q;
+struct mu_inspection {
+    mu_inspected_cb cb;
+    void *arg;
     struct nat_image_wait *wait; /* NULL: it has ended */
 };
 
 static void
 on_inspected(void *arg, int status, const char *text, const struct nat_image *image)
 {
-    struct inspection *i = arg;
+    struct mu_inspection *i = arg;
     i->wait = NULL;
     if (status == 0) {
-        plug_question_answer(i->q, 0, image->facts);
+        i->cb(i->arg, 0, "", image->facts);
     } else if (status == MU_E_IMAGE || status == MU_E_INVALID) {
-        plug_question_answer(i->q, MU_E_INVALID, text);
+        i->cb(i->arg, MU_E_INVALID, text, NULL);
     } else {
-        plug_question_answer(i->q, status == MU_E_NOT_FOUND ? status : MU_E_UNAVAILABLE,
-                             text);
+        i->cb(i->arg, status == MU_E_NOT_FOUND ? status : MU_E_UNAVAILABLE, text, NULL);
     }
 }
 
-static void *inspection_begin(void *instance,
-                              struct plug_question *q,
-                              const struct plug_question_ask *ask)
+int nat_inspect(void *instance,
+                const struct mu_image_question *question,
+                mu_inspected_cb cb,
+                void *arg,
+                struct mu_inspection **out,
+                struct mu_error *err)
 {
     struct nat_instance *n = instance;
-    struct inspection *i = PLUG_NEW(struct inspection);
-    const struct nat_image_ask image = {.name = ask->image,
-                                        .force = ask->must_pull,
-                                        .never_pulls = !ask->may_pull,
-                                        .project_config = ask->docker_config};
-    i->q = q;
-    i->wait = nat_images_get(n->images, &image, on_inspected, i);
-    return i;
-}
-
-static void inspection_end(void *work)
-{
-    struct inspection *i = work;
-    nat_images_cancel(i->wait);
-    free(i);
-}
-
-static int inspection_progress(const void *work, struct mu_buf *out)
-{
-    const struct inspection *i = work;
-    uint64_t mark;
-    return i->wait != NULL ? nat_images_progress(i->wait, &mark, out) : -ESRCH;
-}
-
-static int
-pose(struct nat_instance *n, const struct plug_question_ask *ask, struct mu_buf *out)
-{
-    static const struct plug_question_calls calls = {inspection_begin, inspection_end,
-                                                     inspection_progress};
-    if (n->is_stopping) {
-        (void)mu_buf_puts(out, "the agent is stopping");
-        return MU_E_UNAVAILABLE;
-    }
     if ((nat_ops.kinds(n) & MU_RUNS_IMAGES) == 0) {
-        (void)mu_buf_puts(out, "it needs root for images");
-        return MU_E_UNSUPPORTED;
+        return mu_fail(err, MU_E_UNSUPPORTED, "it needs root for images");
     }
-    n->questions = (struct plug_questions){n->host, &calls, n, n->questions.first};
-    return plug_questions_pose(&n->questions, ask, out);
+    struct mu_inspection *i = PLUG_NEW(struct mu_inspection);
+    const struct nat_image_ask image = {.name = question->image,
+                                        .force = question->must_pull,
+                                        .never_pulls = !question->may_pull,
+                                        .project_config = question->docker_config};
+    *i = (struct mu_inspection){.cb = cb, .arg = arg};
+    i->wait = nat_images_get(n->images, &image, on_inspected, i);
+    *out = i;
+    return 0;
 }
 
-static int facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out)
+void nat_inspect_end(struct mu_inspection *inspection)
 {
-    return pose(instance,
-                &(struct plug_question_ask){.image = image, .may_pull = may_pull}, out);
+    nat_images_cancel(inspection->wait);
+    free(inspection);
 }
 
-static int facts_pull(void *instance,
-                      const char *image,
-                      bool is_fresh,
-                      const char *docker_config,
-                      struct mu_buf *out)
+int nat_inspect_progress(const struct mu_inspection *inspection, struct mu_buf *out)
 {
-    const struct plug_question_ask ask = {.image = image,
-                                          .docker_config = docker_config,
-                                          .may_pull = true,
-                                          .must_pull = is_fresh};
-    return pose(instance, &ask, out);
+    uint64_t mark;
+    return inspection->wait != NULL ? nat_images_progress(inspection->wait, &mark, out)
+                                    : -ESRCH;
 }
 
-static int facts_refresh(void *instance, const char *image, struct mu_buf *out)
-{
-    return facts_pull(instance, image, true, NULL, out);
-}
-
-const struct plug_facts_calls nat_facts_calls = {sizeof(nat_facts_calls), facts_ask,
-                                                 facts_refresh, facts_pull};
-
-void nat_facts_stop(struct nat_instance *n)
-{
-    plug_questions_stop(&n->questions);
-}
-
-static void each_store_dir(void *instance, plug_engine_dir_cb cb, void *arg)
+void nat_list_directories(void *instance, struct mu_strings *out)
 {
     const struct nat_instance *n = instance;
     const char *dir = nat_images_dir(n->images);
     if (dir != NULL) {
-        cb(arg, dir);
+        mu_strings_add(out, dir);
     }
 }
-
-const struct plug_engine_dirs_calls nat_dirs_calls = {sizeof(nat_dirs_calls),
-                                                      each_store_dir};

@@ -1,16 +1,18 @@
-/* The interfaces through which other plugins learn about this host's images: what an
- * image declares (interfaces/image_facts.h), and where the store is
- * (interfaces/supplies.h). Loop thread only. */
+/* Tells the agent what an image declares, and where the store is. These are methods of
+ * struct mu_containerizer_ops. Loop thread. */
 #ifndef NAT_IMAGES_FACTS_H
 #define NAT_IMAGES_FACTS_H
 
-#include "instance.h"
-#include "interfaces/image_facts.h"
-#include "interfaces/supplies.h"
+#include <muster/kind/containerizer.h>
 
-extern const struct plug_facts_calls nat_facts_calls;
-extern const struct plug_engine_dirs_calls nat_dirs_calls;
-
-void nat_facts_stop(struct nat_instance *n);
+int nat_inspect(void *instance,
+                const struct mu_image_question *question,
+                mu_inspected_cb cb,
+                void *arg,
+                struct mu_inspection **out,
+                struct mu_error *err);
+void nat_inspect_end(struct mu_inspection *inspection);
+int nat_inspect_progress(const struct mu_inspection *inspection, struct mu_buf *out);
+void nat_list_directories(void *instance, struct mu_strings *out);
 
 #endif

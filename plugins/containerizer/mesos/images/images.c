@@ -190,9 +190,19 @@ static void report_facts(const struct nat_image_wait *w,
             mu_strings_add(&digests, name);
         }
     }
-    mu_auto_free char *facts = nat_encode_facts(config, &digests);
+    const struct plug_oci_platform *p = &config->platform;
+    mu_auto_free char *platform = p->os[0] != '\0' && p->architecture[0] != '\0'
+                                      ? plug_format("%s/%s", p->os, p->architecture)
+                                      : NULL;
+    const struct mu_image_facts facts = {.struct_size = sizeof(facts),
+                                         .volumes = config->volumes,
+                                         .exposed_ports = config->exposed_ports,
+                                         .user = config->user,
+                                         .platform = platform,
+                                         .healthcheck = config->healthcheck,
+                                         .digests = digests};
+    w->cb(w->arg, 0, "", &(struct nat_image){.facts = &facts});
     mu_strings_release(&digests);
-    w->cb(w->arg, 0, "", &(struct nat_image){.facts = facts});
 }
 
 static void on_used(void *arg,

@@ -54,8 +54,8 @@ struct nat_image {
     const struct mu_strings *volumes; /* the paths of VOLUME; never NULL */
     /* With only_resolves, this is the only member: as in mu_resolved_cb. */
     const char *digest;
-    /* Without a container, this is the only member: see nat_encode_facts(). */
-    const char *facts;
+    /* Without a container, this is the only member. */
+    const struct mu_image_facts *facts;
 };
 
 /* On success, status is 0. On failure, status is negative, `text` is the message for the

@@ -76,7 +76,7 @@ static void put_list(struct mu_buf *out, const char *first, const struct mu_stri
 }
 
 /* Write the settings, and release them. */
-static void put_settings(struct plug_dns *dns, struct mu_buf *out)
+static void put_settings(struct mu_dns *dns, struct mu_buf *out)
 {
     put_list(out, "search", &dns->search);
     put_list(out, "options", &dns->options);
@@ -91,7 +91,7 @@ char *nat_resolvers_of_task(const struct mu_task_info *task)
     if (task->name_server == NULL) {
         return NULL;
     }
-    struct plug_dns dns;
+    struct mu_dns dns;
     struct mu_buf text;
     mu_buf_init(&text, SIZE_MAX);
     plug_task_dns(task->name_server, task->search_domains, &dns);
@@ -104,7 +104,7 @@ bool nat_resolvers_write(const char *flag,
                          const char *of_task,
                          struct mu_buf *out)
 {
-    struct plug_dns dns;
+    struct mu_dns dns;
     if (plug_dns_find(flag, PLUG_DNS_CNI, network, &dns)) {
         put_settings(&dns, out);
         return true;

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "apps/local_volume.h"
+#include "interfaces/containerizers.h"
 #include "kit/alloc.h"
 
 enum {
@@ -161,6 +162,27 @@ static void await_start(struct bk_step *s, const char *task)
     }
 }
 
+static void add_frozen_user(struct bk_step *s, const struct mu_local_task_row *t)
+{
+    const struct plug_containerizer by =
+        plug_containerizer_named(s->env->host, t->containerizer);
+    struct mu_container_process found = {0};
+    struct mu_error unused;
+    if ((by.abilities & MU_CONTAINERIZER_FIND_PROCESS) == 0) {
+        /* Most runtimes name a container's cgroups after its id. */
+        (void)snprintf(found.cgroup, sizeof(found.cgroup), "%.127s", t->container->s);
+    } else if (by.ops->find_process(by.instance, t->container, &found, &unused) < 0) {
+        await_start(s, t->info->id.s); /* or its end, or the end of a recovery */
+        return;
+    }
+    (void)json_array_append_new(
+        s->users,
+        json_pack("{s:o,s:s,s:s,s:b,s:I}", VOLUME_USER.task.key, bk_string(t->info->id.s),
+                  VOLUME_USER.container.key, t->container->s, VOLUME_USER.cgroup.key,
+                  found.cgroup, VOLUME_USER.hasSupervisor.key, found.has_supervisor,
+                  VOLUME_USER.pid.key, (json_int_t)t->pid));
+}
+
 static void add_user(void *arg, const void *data)
 {
     struct bk_step *s = arg;
@@ -172,12 +194,7 @@ static void add_user(void *arg, const void *data)
     if (plug_get_number(s->order, ORDER.freezeMs) <= 0) {
         STEP_FAIL(s, "the task '%s' still uses the volumes", t->info->id.s);
     } else if (t->pid > 0) {
-        (void)json_array_append_new(
-            s->users,
-            json_pack("{s:o,s:s,s:s,s:I}", VOLUME_USER.task.key, bk_string(t->info->id.s),
-                      VOLUME_USER.container.key, t->container->s,
-                      VOLUME_USER.containerizer.key, t->containerizer,
-                      VOLUME_USER.pid.key, (json_int_t)t->pid));
+        add_frozen_user(s, t);
     } else if (!has_ended) {
         await_start(s, t->info->id.s);
     }

@@ -15,7 +15,7 @@
 #include "parts.h"
 #include "program/processes.h"
 
-enum { GROUPS_BYTES = 4096, ENGINE_ID_DIGITS = 64 };
+enum { GROUPS_BYTES = 4096 };
 
 static const struct freezer {
     const char *tag; /* in /proc/PID/cgroup */
@@ -108,25 +108,6 @@ static void read_groups(int pid, char out[GROUPS_BYTES])
     }
 }
 
-/* Return the text that the names of a container's own cgroups contain, or NULL. */
-static char *mark_of(const json_t *user)
-{
-    if (strcmp(plug_get_text(user, VOLUME_USER.containerizer), "docker") != 0) {
-        return mu_xstrdup(plug_get_text(user, VOLUME_USER.container));
-    }
-    char groups[GROUPS_BYTES];
-    mu_auto_free char *own = mu_xalloc(GROUPS_BYTES);
-    read_groups((int)plug_get_number(user, VOLUME_USER.pid), groups);
-    read_groups(getpid(), own);
-    for (const char *at = groups; *at != '\0'; at++) {
-        if (strspn(at, "0123456789abcdef") == ENGINE_ID_DIGITS &&
-            memmem(own, strlen(own), at, ENGINE_ID_DIGITS) == NULL) {
-            return mu_xstrndup(at, ENGINE_ID_DIGITS);
-        }
-    }
-    return NULL;
-}
-
 /* -ENOENT: the container has no freezer of its own that this user may write. */
 static int freeze_group(const char *groups, const char *mark, int record)
 {
@@ -213,10 +194,10 @@ static bool descends_from(int pid, int root)
 static int freeze_user(const json_t *user, int record)
 {
     int root = (int)plug_get_number(user, VOLUME_USER.pid);
-    mu_auto_free char *mark = mark_of(user);
+    const char *mark = plug_get_text(user, VOLUME_USER.cgroup);
     size_t count, members = 0;
     mu_auto_free struct process *all = processes_list("/proc", &count);
-    if (mark == NULL || mark[0] == '\0' || root <= 1 || !has_pid(all, count, root)) {
+    if (mark[0] == '\0' || root <= 1 || !has_pid(all, count, root)) {
         return -ESRCH;
     }
     /* Move the container's processes to the front: those in its cgroups, the first
@@ -243,9 +224,9 @@ static int freeze_user(const json_t *user, int record)
             }
         }
     }
-    /* The supervisor of a native container must go on to answer the agent. */
-    bool is_native = strcmp(plug_get_text(user, VOLUME_USER.containerizer), "mesos") == 0;
-    return stop_processes(all, members, is_native ? root : 0, record);
+    /* A supervisor must go on to answer the agent. */
+    bool has_supervisor = plug_get_flag(user, VOLUME_USER.hasSupervisor);
+    return stop_processes(all, members, has_supervisor ? root : 0, record);
 }
 
 static int

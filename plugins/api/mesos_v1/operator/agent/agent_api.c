@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/list.h"
-#include "containers/volume_parts.h"
 #include "executors/executor_api.h"
 #include "mesos/agent.pb-c.h"
 #include "mesos/fields.h"
@@ -262,10 +261,6 @@ on_ended(void *arg, const struct mu_container_id *id, const struct mu_container_
 static int write_task(const struct mu_task_info *task, bool is_json, struct mu_buf *out)
 {
     Mesos__V1__TaskInfo *m = mesos_task_create(task, false);
-    /* An external containerizer gets plain paths. */
-    for (size_t i = 0; m->container != NULL && i < m->container->n_volumes; i++) {
-        plug_part_unmark(m->container->volumes[i]->host_path);
-    }
     if (is_json) {
         struct mu_jw w;
         mu_jw_init(&w, out);

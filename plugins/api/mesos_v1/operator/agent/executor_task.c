@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "domain/task.h"
 #include "domain/texts.h"
+#include "interfaces/containerizers.h"
 #include "mesos/fields.h"
 #include "mesos/task_read.h"
 #include "mesos/wire.h"
@@ -243,7 +244,8 @@ int executor_task_describe(const struct agent_calls *a,
     }
     struct mu_task_info *wanted = NULL;
     int rc = read_as_task(call, executor, &wanted, err);
-    if (rc == 0 && (strcmp(parent.containerizer, "mesos") != 0 ||
+    if (rc == 0 && ((plug_containerizer_named(a->host, parent.containerizer).abilities &
+                     MU_CONTAINERIZER_NESTING) == 0 ||
                     wanted->container.type == MU_CONTAINER_DOCKER)) {
         rc = mu_fail(
             err, MU_E_UNSUPPORTED,

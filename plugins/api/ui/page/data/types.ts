@@ -607,6 +607,7 @@ export interface Node {
   address_wait?: string; // Set while a drain waits for floating IPs to move.
   runtimes?: string[]; // The agent's `--containerizers`.
   docker_tasks?: "engine" | "native" | "fallback" | "none"; // How the host runs tasks of the type `DOCKER`: in an engine (also while that is down), natively, natively only if no host with an engine can take the task, or not at all.
+  lacks_abilities?: string[]; // The abilities that the containerizer for the type `DOCKER` lacks, such as `tmpfs`. No task that needs one is placed on the host.
   attributes: Record<string, string>; // Agent attributes, for constraints.
   total: Amounts; // Total resources for tasks.
   reserved: Amounts; // Resources allocated to tasks.

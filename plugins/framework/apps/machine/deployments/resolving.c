@@ -267,9 +267,10 @@ static void on_outcome(struct scheduler *s,
                                         : "No digest was found",
                            r->host, st->message);
     } else if (digest == NULL) {
-        const char *why = st->state == MU_TASK_DROPPED
-                              ? "its agent is too old, or lacks the extension 'fetcher'"
-                              : "its agent or its containerizer is too old";
+        const char *why =
+            st->state == MU_TASK_DROPPED
+                ? "its agent is too old, or lacks the extension 'fetcher'"
+                : "its agent is too old, or its containerizer lacks the method 'resolve'";
         warning =
             agent_sentence("No digest was found", r->host, has_text ? st->message : why);
     }

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "base/vec.h"
+#include "containers/compose_labels.h"
 #include "containers/images/ids.h"
 #include "containers/linux_info.h"
 #include "domain/reservation.h"
