@@ -28,7 +28,8 @@ def check_declarations(tmp, env):
     folder = tmp / "declarations"
     folder.mkdir()
     left = set(include.rglob("*.h"))
-    for package, place in ("muster-mesos", "muster/locked/lib/mesos"), ("muster-locked", "muster/locked"), ("muster-kit", "muster-kit"), ("muster", "muster"):
+    for package, place in ("muster-mesos", "muster/locked/lib/mesos"), ("muster-locked", "muster/locked"), ("muster-kit", "muster-kit"), \
+            ("muster-containers", "muster-containers"), ("muster", "muster"):
         headers = left & set((include / place).rglob("*.h"))
         check_package(package, sorted(headers), folder, env)
         left -= headers

@@ -7,6 +7,11 @@ if not get_option('static_plugins') and not sanitizing
     test('plugin_autoscale', find_program('../integration/with-own-network'), suite: ['integration', 'root'], timeout: 600, priority: 600,
         args: [find_program('/usr/bin/python3', 'python3').full_path(), '-B', files('autoscale.py'), find_program('meson').full_path(), meson.project_build_root(),
             meson.project_source_root(), get_option('prefix')])
+    if 'containerizer_docker' in plugin_targets and 'containerizer_mesos' in plugin_targets
+        test('plugin_containerizers', find_program('../integration/with-dockerd'), suite: ['integration', 'root', 'docker'], timeout: 900, priority: 900,
+            args: [find_program('/usr/bin/python3', 'python3').full_path(), '-B', files('containerizers.py'), find_program('meson').full_path(),
+                meson.project_build_root(), meson.project_source_root(), get_option('prefix')])
+    endif
     test('plugin_tutorial', find_program('../integration/with-own-network'), suite: ['integration', 'root'], timeout: 300,
         args: [find_program('/usr/bin/python3', 'python3').full_path(), '-B', files('first_plugin.py'), find_program('meson').full_path(), meson.project_build_root(),
             meson.project_source_root(), get_option('prefix')])
