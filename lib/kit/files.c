@@ -11,13 +11,6 @@
 #include "os/beyond_posix.h"
 #include "os/durable_file.h"
 
-void plug_close(int fd)
-{
-    if (fd >= 0) {
-        close(fd);
-    }
-}
-
 ssize_t plug_read_fd(int fd, char *out, size_t size)
 {
     size_t len = 0;

@@ -1,4 +1,4 @@
-kit_libc_sources = files('files.c', 'tree.c')
+kit_libc_sources = files('close.c', 'files.c', 'tree.c')
 kit_sources = kit_libc_sources + files(
     'codec_channel.c',
     'codec_routes.c',
