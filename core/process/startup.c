@@ -18,13 +18,11 @@
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/passwords.h"
-#include "join/secrets_key.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
 #include "process/own_machine.h"
 #include "process/startup_help.h"
 #include "system/default_dir.h"
-#include "system/file.h"
 
 #define TEXT_MAX (4u * 1024 * 1024)
 
@@ -432,27 +430,6 @@ static int check_frameworks(struct startup *s)
     return status;
 }
 
-/* The default of --secrets_key lies in --secure_dir. `muster local` makes its own key. */
-static void choose_secrets_key(struct startup *s)
-{
-    bool is_local = s->command == OPTIONS_LOCAL;
-    const char *given = flags_text(s->flags, "secure_dir");
-    if (flags_text(s->flags, "secrets_key") != NULL || (given == NULL && !is_local)) {
-        return;
-    }
-    struct mu_error err;
-    mu_auto_free char *dir = given != NULL
-                                 ? file_absolute(given)
-                                 : mu_xasprintf("%s/secure", s->options.work_dir);
-    mu_auto_free char *path = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
-    /* The flag is unknown if --api leaves its plugin out. */
-    if (flags_assign(s->flags, "secrets_key", path, &err) == 0 && given == NULL &&
-        (file_make_dirs(dir, 0755, &err) < 0 || secrets_key_provide(path, &err) < 0)) {
-        /* A full disk must not keep the tasks of a cluster without secrets down. */
-        (void)mu_buf_printf(&s->warnings, "no key for secrets was made: %s\n", err.text);
-    }
-}
-
 static int claim_default_dir(struct startup *s)
 {
     struct mu_error err;
@@ -503,7 +480,6 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     if (s->options.has_default_state && claim_default_dir(s) < 0) {
         return STARTUP_REFUSED;
     }
-    choose_secrets_key(s);
     return STARTUP_RUN;
 }
 

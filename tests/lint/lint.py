@@ -131,7 +131,7 @@ ARROWS = {
     "plugins/extension/fetcher/program": "base kit system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
     "plugins/api/muster": "base common definitions",
-    "plugins/api/secrets": "base common openssl/",
+    "plugins/api/secrets": "base common join system openssl/",
     "plugins/api/services": "base common services",
     "plugins/api/traffic": "common muster-kit services uv.h openssl/",
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin

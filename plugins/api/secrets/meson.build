@@ -16,4 +16,4 @@ secrets_api_sources = files(
 )
 # sealing.c loads OpenSSL when it is first needed.
 plugin_list += {'api_secrets': {'sources': secrets_api_sources,
-    'deps': [dep_map, dep_common, dep_http_wire, dep_jansson, dep_ssl.partial_dependency(compile_args: true, includes: true)]}}
+    'deps': [declare_dependency(link_with: mu_join), dep_map, dep_common, dep_http_wire, dep_jansson, dep_ssl.partial_dependency(compile_args: true, includes: true)]}}

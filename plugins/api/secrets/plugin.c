@@ -6,12 +6,14 @@
 #include "codec.h"
 #include "delivery.h"
 #include "interfaces/gateway_keys.h"
+#include "join/secrets_key.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
 #include "kit/route_table.h"
 #include "ring.h"
 #include "rotation.h"
 #include "run_copies.h"
+#include "system/file.h"
 
 #include "api_secrets_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -19,7 +21,9 @@ enum { SECRETS_TICK_MS = 5000, LEADER_WAIT_MS = 10 * 1000 };
 
 struct secrets {
     const struct mu_host *host;
-    const char *key_path;
+    char *key_path;
+    bool makes_key; /* at key_path, unless the file exists */
+    bool has_key_flag;
     uint32_t roles;
     struct sec_keys keys;
     struct plug_routes served;
@@ -57,9 +61,36 @@ static int secrets_create(const struct mu_host *host,
     }
     struct secrets *s = PLUG_NEW(struct secrets);
     s->host = host;
-    s->key_path = path != NULL && path[0] != '\0' ? path : NULL;
+    s->key_path = path != NULL && path[0] != '\0' ? plug_strdup(path) : NULL;
+    s->has_key_flag = path != NULL;
     *out_instance = s;
     return 0;
+}
+
+/* By default, the key lies in --secure_dir. `muster local` makes its own key. */
+static void choose_default_key(struct secrets *s, const struct mu_core *core)
+{
+    const char *secure_dir = mu_core_flag(core, "secure_dir").text;
+    if (secure_dir != NULL) {
+        mu_auto_free char *dir = file_absolute(secure_dir);
+        s->key_path = plug_format("%s/" SECRETS_KEY_FILE, dir);
+    } else if ((s->roles & MU_ROLE_AGENT) != 0) {
+        s->key_path =
+            plug_format("%s/secure/" SECRETS_KEY_FILE, s->host->work_dir(s->host));
+        s->makes_key = true;
+    }
+}
+
+static void make_own_key(const struct secrets *s)
+{
+    mu_auto_free char *dir = plug_format("%s/secure", s->host->work_dir(s->host));
+    struct mu_error err;
+    if (file_make_dirs(dir, 0755, &err) < 0 ||
+        secrets_key_provide(s->key_path, &err) < 0) {
+        /* A full disk must not keep the tasks of a cluster without secrets down. */
+        s->host->log(s->host, MU_WARN, "no key for secrets was made", "reason=%s",
+                     err.text);
+    }
 }
 
 static void secrets_attach(void *instance, uint32_t roles, const struct mu_core *core)
@@ -67,6 +98,9 @@ static void secrets_attach(void *instance, uint32_t roles, const struct mu_core 
     struct secrets *s = instance;
     plug_openapi_add(s->host, "secrets", openapi_part);
     s->roles = roles;
+    if (!s->has_key_flag && (roles & MU_ROLE_MASTER) != 0) {
+        choose_default_key(s, core);
+    }
     s->keys = (struct sec_keys){.host = s->host, .core = core, .key_path = s->key_path};
     s->delivery =
         (struct sec_delivery){.host = s->host, .core = core, .key_path = s->key_path};
@@ -138,6 +172,9 @@ static int secrets_start(void *instance, struct mu_error *err)
                        "another plugin provides this agent's secrets. Take one of the "
                        "two out of --api");
     }
+    if (s->makes_key) {
+        make_own_key(s);
+    }
     /* Neither fault is a reason to stay out of the cluster. An agent may have inherited
      * the flag from settings that it shares with a master. */
     if (s->key_path != NULL && !is_master) {
@@ -184,6 +221,7 @@ static void secrets_destroy(void *instance)
     sec_agent_release(&s->agent);
     sec_keys_release(&s->keys);
     plug_routes_release(&s->served);
+    free(s->key_path);
     free(s);
 }
 
