@@ -391,6 +391,21 @@ static const char *next_value(const struct parse *p, int *at)
     return NULL;
 }
 
+/* The extension that is not loaded and would have a flag of this name, or NULL. */
+static const char *absent_owner(const struct flags *f, const char *name)
+{
+    for (size_t i = 0; i < f->entries.count; i++) {
+        const struct mu_flag *flag = f->entries.v[i].flag;
+        size_t len = strlen(flag->name);
+        if ((flag->bits & FLAGS_SWITCH) != 0 &&
+            strcmp(flag->default_text, "false") == 0 &&
+            strncmp(name, flag->name, len) == 0 && name[len] == '_') {
+            return flag->name;
+        }
+    }
+    return NULL;
+}
+
 static void unknown(struct parse *p, const char *name)
 {
     /* The first parse does not know the flags of the plugins yet (options.h). */
@@ -398,7 +413,10 @@ static void unknown(struct parse *p, const char *name)
         return;
     }
     const char *nearest = nearest_flag(p->f, name);
-    if (nearest != NULL) {
+    const char *owner = absent_owner(p->f, name + negation_len(name));
+    if (owner != NULL) {
+        complain(p, "unknown flag '--%s'; the extension %s is not loaded", name, owner);
+    } else if (nearest != NULL) {
         complain(p, "unknown flag '--%s'; did you mean '--%s'?", name, nearest);
     } else {
         complain(p, "unknown flag '--%s'; --help lists all flags", name);
@@ -601,6 +619,24 @@ static void judge_environment(struct parse *p, const struct environment *env)
     }
 }
 
+static void warn_of_absent_owners(struct parse *p)
+{
+    static const char prefix[] = "MUSTER_";
+    for (const char *const *v = p->in->envp; v != NULL && *v != NULL; v++) {
+        size_t skip = strlen(prefix), len = strcspn(*v, "=");
+        char name[NAME_MAX_LEN];
+        bool is_unknown = strncmp(*v, prefix, skip) == 0 &&
+                          normalise(*v + skip, len - skip, name) &&
+                          find(p->f, name) == NULL;
+        const char *owner = is_unknown ? absent_owner(p->f, name) : NULL;
+        if (owner != NULL) {
+            (void)mu_buf_printf(p->warnings,
+                                "%.*s has no effect: the extension %s is not loaded\n",
+                                (int)len, *v, owner);
+        }
+    }
+}
+
 static void ask_for_required(struct parse *p)
 {
     for (size_t i = 0; i < p->f->entries.count; i++) {
@@ -627,6 +663,7 @@ int flags_parse(struct flags *f,
     parse_environment(&p, &env);
     if (!input->known_only) {
         judge_environment(&p, &env);
+        warn_of_absent_owners(&p);
         ask_for_required(&p);
     }
     MU_VEC_RELEASE(&p.judged);

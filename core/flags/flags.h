@@ -33,6 +33,10 @@ struct mu_flag_value_row;
  * "file://". The flag keeps the path, so that errors can name the file. */
 #define FLAGS_FILE (1u << 30)
 
+/* The bit of an extension's switch, whose default says whether the extension is loaded.
+ * If it is not, the parser explains the flags and variables that begin with its name. */
+#define FLAGS_SWITCH (1u << 29)
+
 struct flags_table {
     const char *title;           /* heading of the section in --help */
     const char *prefix;          /* the plugin's name; NULL: core */

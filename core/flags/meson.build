@@ -18,10 +18,8 @@ foreach macro, wanted : {
     'MASTER_FRAMEWORKS': ['framework', ['apps', 'jobs']],
     'SCHEDULER_FRAMEWORKS': ['framework', ['apps']],
     'MASTER_APIS': ['api', ['mesos', 'marathon', 'muster', 'ui', 'mesos_v0', 'services', 'secrets', 'jobs']],
-    'BARE_MASTER_APIS': ['api', ['mesos', 'muster', 'ui', 'mesos_v0', 'services', 'secrets', 'jobs']],
     'AGENT_APIS': ['api', ['mesos', 'muster', 'mesos_v0', 'traffic', 'secrets']],
     'SCHEDULER_APIS': ['api', ['marathon', 'muster', 'ui', 'jobs']],
-    'BARE_SCHEDULER_APIS': ['api', ['muster', 'ui']],
 }
     names = []
     foreach name : wanted[1]

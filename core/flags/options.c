@@ -19,7 +19,6 @@
 #include "base/parse.h"
 #include "codec/resources_json.h"
 #include "domain/role_weights.h"
-#include "flags/built_plugins.h"
 #include "flags/defaults.h"
 #include "flags/passwords.h"
 #include "system/default_dir.h"
@@ -86,7 +85,7 @@ static bool is_agent(uint32_t command)
     return (options_roles(command) & MU_ROLE_AGENT) != 0;
 }
 
-static bool is_listed(const struct mu_flags *flags, const char *flag, const char *name)
+bool options_lists(const struct mu_flags *flags, const char *flag, const char *name)
 {
     const char *const *items = NULL;
     size_t count = mu_flags_list(flags, flag, &items);
@@ -99,23 +98,13 @@ static bool is_listed(const struct mu_flags *flags, const char *flag, const char
 /* Marathon is the framework `apps`, with the api `marathon` and a port in front of it. */
 static bool lacks_marathon(uint32_t command, const struct mu_flags *flags)
 {
-    return has_scheduler(command) && !is_listed(flags, "frameworks", "apps");
+    return has_scheduler(command) && !options_lists(flags, "frameworks", "apps");
 }
 
 static bool lacks_frameworks(uint32_t command, const struct mu_flags *flags)
 {
     const char *const *items = NULL;
     return is_master(command) && mu_flags_list(flags, "frameworks", &items) == 0;
-}
-
-const char *options_other_apis(uint32_t command, const struct mu_flags *flags)
-{
-    if (!lacks_marathon(command, flags) || mu_flags_is_set(flags, "api")) {
-        return NULL;
-    }
-    return command == OPTIONS_LOCAL ? MUSTER_BARE_MASTER_APIS MUSTER_LOCAL_APIS
-           : is_master(command)     ? MUSTER_BARE_MASTER_APIS
-                                    : MUSTER_BARE_SCHEDULER_APIS;
 }
 
 void options_doubt(uint32_t command,
@@ -248,7 +237,7 @@ static void select_apis(struct check *c, struct options_selection *out)
 {
     static const char name[] = "mesos_v1";
     out->api_count = select_list(c, "api", out->apis);
-    bool is_named = is_listed(c->flags, "api", name);
+    bool is_named = options_lists(c->flags, "api", name);
     bool is_on = mu_flags_bool(c->flags, name);
     if (is_on && !is_named) {
         out->apis[out->api_count++] = name;
@@ -269,7 +258,7 @@ static void select_containerizers(struct check *c, struct options_selection *out
             out->is_native_equal = true;
         }
     }
-    if (out->is_native_equal && is_listed(c->flags, "containerizers", name)) {
+    if (out->is_native_equal && options_lists(c->flags, "containerizers", name)) {
         complain(c, "--containerizers: '%s' and '%s' are the same plugin; keep one",
                  alias, name);
     }
@@ -302,10 +291,6 @@ int options_select(uint32_t command,
         out->app_registry = NULL;
     } else if (has_scheduler(command)) {
         out->framework_count = select_list(&c, "frameworks", out->frameworks);
-    }
-    if (lacks_marathon(command, flags) && is_listed(flags, "api", "marathon")) {
-        complain(&c, "--api: marathon is the API of the app scheduler. Add apps to "
-                     "--frameworks, or remove marathon from --api");
     }
     if (is_agent(command)) {
         select_containerizers(&c, out);

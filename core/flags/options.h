@@ -103,9 +103,8 @@ const struct flags_alias *options_aliases(void);
  * agents, such a URL means the same as --zk. */
 const char *options_master_url(const struct mu_flags *flags);
 
-/* If the default of --api does not fit --frameworks, return the list to use instead.
- * Otherwise return NULL. */
-const char *options_other_apis(uint32_t command, const struct mu_flags *flags);
+/* Whether the list flag has this item. */
+bool options_lists(const struct mu_flags *flags, const char *flag, const char *name);
 /* Append a line for each given flag that has no effect with these --frameworks. */
 void options_doubt(uint32_t command,
                    const struct mu_flags *flags,

@@ -84,6 +84,11 @@ static const struct option option_table[] = {
      .flag = {"mesos_v1", MU_FLAG_BOOL, FLAGS_YIELDS, MUSTER_HAS_V1, NULL,
               "Load the API plugin mesos_v1, even if --api does not name it. It has "
               "Mesos' v1 APIs for schedulers, executors and operators."}},
+    {MASTERS | OPTIONS_AGENT | OPTIONS_SCHEDULER,
+     .flag =
+         {"extensions", MU_FLAG_LIST, FLAGS_YIELDS, "default", "NAME,...",
+          "Extension plugins. 'default' stands for all installed extensions that can "
+          "work in this process. --NAME adds one, and --no-NAME removes a default one."}},
     {ALL, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",
                    "Directory to search for plugins before the default ones."}},
 

@@ -263,12 +263,22 @@ int loader_open(struct loader *l,
     return 0;
 }
 
+static size_t record_index(const struct loader *l, const struct mu_plugin *p)
+{
+    for (size_t i = 0; i < l->records.count; i++) {
+        if (l->records.v[i].plugin == p) {
+            return i;
+        }
+    }
+    MU_NEVER("a loaded plugin has a record");
+}
+
 void loader_close(struct loader *l, const struct mu_plugin *p)
 {
-    MU_PRE(l->records.count > 0 && l->records.v[l->records.count - 1].plugin == p);
-    struct record *r = &l->records.v[--l->records.count];
-    unload(r);
-    free(r->file);
+    size_t at = record_index(l, p);
+    unload(&l->records.v[at]);
+    free(l->records.v[at].file);
+    MU_VEC_REMOVE(&l->records, at);
 }
 
 /* ---- scan ---- */
@@ -325,16 +335,6 @@ static uint32_t split_file_name(const char *file_name, char *out_name, size_t ca
     return 0;
 }
 
-static const char *record_file(const struct loader *l, const struct mu_plugin *p)
-{
-    for (size_t i = 0; i < l->records.count; i++) {
-        if (l->records.v[i].plugin == p) {
-            return l->records.v[i].file;
-        }
-    }
-    MU_NEVER("a loaded plugin has a record");
-}
-
 /* The names of all plugin files, sorted. */
 static struct mu_strings list_files(const struct loader *l)
 {
@@ -382,7 +382,7 @@ void loader_scan(struct loader *l,
         } else if (loader_open(l, kind, name, &found.plugin, &err) < 0) {
             found.refusal = err.text;
         } else {
-            found.file = record_file(l, found.plugin);
+            found.file = l->records.v[record_index(l, found.plugin)].file;
         }
         cb(arg, &found);
     }
@@ -490,6 +490,53 @@ const struct mu_interface *loader_interfaces(const struct mu_plugin *p)
 {
     static const struct mu_interface none;
     return p->interfaces != NULL ? p->interfaces : &none;
+}
+
+bool loader_offers(const struct mu_plugin *p, const char *interface)
+{
+    const struct mu_interface *i = loader_interfaces(p);
+    while (i->name != NULL && strcmp(i->name, interface) != 0) {
+        i++;
+    }
+    return i->name != NULL;
+}
+
+const struct mu_need *loader_needs(const struct mu_plugin *p)
+{
+    static const struct mu_need none;
+    return MU_HAS(struct mu_plugin, p, needs) && p->needs != NULL ? p->needs : &none;
+}
+
+/* The first need of p that no candidate without a lack offers, or NULL. */
+static const char *first_lack(const struct mu_plugin *p,
+                              const struct loader_candidate *all,
+                              size_t count,
+                              uint32_t roles)
+{
+    for (const struct mu_need *n = loader_needs(p); n->interface != NULL; n++) {
+        bool is_met = n->roles != 0 && (n->roles & roles) == 0;
+        for (size_t i = 0; i < count && !is_met; i++) {
+            is_met = all[i].lack == NULL && loader_offers(all[i].plugin, n->interface);
+        }
+        if (!is_met) {
+            return n->interface;
+        }
+    }
+    return NULL;
+}
+
+void loader_find_lacks(struct loader_candidate *all, size_t count, uint32_t roles)
+{
+    bool has_changed = true;
+    while (has_changed) {
+        has_changed = false;
+        for (size_t i = 0; i < count; i++) {
+            if (all[i].lack == NULL) {
+                all[i].lack = first_lack(all[i].plugin, all, count, roles);
+                has_changed = has_changed || all[i].lack != NULL;
+            }
+        }
+    }
 }
 
 bool loader_check_flags(const struct mu_plugin *p,

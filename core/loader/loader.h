@@ -39,7 +39,7 @@ MU_NODISCARD int loader_open(struct loader *l,
                              const char *name,
                              const struct mu_plugin **out,
                              struct mu_error *err);
-/* Unload the plugin that was loaded last. None of its functions may have run. */
+/* Unload a plugin. None of its functions may have run. */
 void loader_close(struct loader *l, const struct mu_plugin *p);
 
 /* Append the names of the installed plugins of a kind, sorted. This loads nothing. */
@@ -65,6 +65,18 @@ const char *loader_kind_name(uint32_t kind); /* "election"; NULL: no such kind *
 bool loader_is_locked(const struct mu_plugin *p);
 /* The interfaces that the plugin offers. The list ends with a zeroed entry. */
 const struct mu_interface *loader_interfaces(const struct mu_plugin *p);
+bool loader_offers(const struct mu_plugin *p, const char *interface);
+/* The interfaces that the plugin needs in any role. The list ends with a zeroed entry. */
+const struct mu_need *loader_needs(const struct mu_plugin *p);
+
+struct loader_candidate {
+    const struct mu_plugin *plugin;
+    const char *lack; /* an interface that it needs and cannot get; NULL: it can run */
+};
+/* Set `lack` of the candidates that cannot run together with the others in a process with
+ * these roles. Such a candidate offers nothing. This function is pure. */
+void loader_find_lacks(struct loader_candidate *all, size_t count, uint32_t roles);
+
 /* Let the plugin check its flags. Returns false if it has appended lines to errors. */
 bool loader_check_flags(const struct mu_plugin *p,
                         const struct mu_flags *values,

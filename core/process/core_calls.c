@@ -166,8 +166,10 @@ static int query_plugins(const struct runtime *rt, mu_row_cb cb, void *arg)
 {
     for (size_t i = 0; i < rt->plugin_count; i++) {
         const struct mu_plugin *p = rt->plugins[i].plugin;
-        cb(arg,
-           &(struct plug_plugin_row){loader_kind_name(p->kind), p->name, p->version});
+        cb(arg, &(struct plug_plugin_row){loader_kind_name(p->kind), p->name, p->version,
+                                          p->summary, p->abi_major, p->abi_minor,
+                                          loader_needs(p), rt->plugins[i].flag,
+                                          rt->plugins[i].is_default});
     }
     return (int)rt->plugin_count;
 }

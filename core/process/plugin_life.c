@@ -69,6 +69,8 @@ create_one(struct runtime *rt, const struct plugin_choice *choice, struct mu_buf
     }
     /* Each plugin gets its own view of the host, so that its log lines carry its name. */
     *p = (struct runtime_plugin){.plugin = plugin,
+                                 .flag = choice->flag,
+                                 .is_default = choice->is_default,
                                  .host = rt_host_view(rt->services, label)};
     int status = plugin->create(p->host, choice->values, &p->instance, &err);
     if (status < 0) {
@@ -88,11 +90,9 @@ static bool yields(const struct runtime *rt, const struct mu_plugin *p, const ch
     }
     for (size_t k = 0; k < rt->plugin_count; k++) {
         const struct mu_plugin *other = rt->plugins[k].plugin;
-        const struct mu_interface *i = loader_interfaces(other);
-        for (; i->name != NULL && other != p; i++) {
-            if (other->kind == MU_KIND_CONTAINERIZER && strcmp(i->name, name) == 0) {
-                return true;
-            }
+        if (other != p && other->kind == MU_KIND_CONTAINERIZER &&
+            loader_offers(other, name)) {
+            return true;
         }
     }
     return false;

@@ -11,6 +11,8 @@
 struct plugin_choice {
     const struct mu_plugin *plugin;
     const struct mu_flags *values;
+    const char *flag; /* that has chosen the plugin */
+    bool is_default;  /* the user has not named the plugin */
     /* The second instance of an election plugin, with which `muster scheduler` finds the
      * masters. */
     bool is_for_masters;

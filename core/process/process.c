@@ -462,6 +462,7 @@ static void announce(struct process *p, const struct startup *s)
            s->options.work_dir, mu_buf_str(&plugins));
     log_line_each(p, MU_WARN, "a flag is not applied as given, continuing",
                   mu_buf_str(&s->warnings));
+    log_line_each(p, MU_INFO, "a plugin is left out", mu_buf_str(&s->left_out));
     flags_each(s->flags, log_flag, p);
 }
 

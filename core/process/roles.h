@@ -27,7 +27,8 @@ struct runtime_plugin {
     const struct mu_plugin *plugin; /* plugin->ops are the methods of its kind */
     void *instance;
     const struct mu_host *host; /* the table that `create` got */
-    bool is_started, is_stopping;
+    const char *flag;           /* this and is_default: as in struct plugin_choice */
+    bool is_default, is_started, is_stopping;
 };
 
 #define RUNTIME_EXTENSIONS_MAX 64

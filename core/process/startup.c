@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/local_volumes.h>
 #include <muster/locked/framework.h>
 
 #include "base/alloc.h"
@@ -18,6 +19,7 @@
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/passwords.h"
+#include "interfaces/app_registry.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
 #include "process/own_machine.h"
@@ -87,13 +89,7 @@ static int parse(struct startup *s,
                                       .argv = a->rest.v,
                                       .envp = in->envp,
                                       .known_only = known_only};
-    int status = flags_parse(s->flags, &input, errors, &s->warnings);
-    const char *apis = options_other_apis(s->command, s->core);
-    if (apis != NULL) {
-        int assigned = flags_assign(s->flags, "api", apis, NULL);
-        MU_ASSERT(assigned == 0); /* the list is our own */
-    }
-    return status;
+    return flags_parse(s->flags, &input, errors, &s->warnings);
 }
 
 static int
@@ -117,19 +113,15 @@ open_loader(struct startup *s, const struct startup_input *in, const char *plugi
     return 0;
 }
 
-static int add_plugin(struct startup *s, const struct mu_plugin *p, struct mu_error *err)
-{
-    mu_auto_free char *title =
-        mu_xasprintf("Plugin %s_%s: %s", loader_kind_name(p->kind), p->name, p->summary);
-    const struct flags_table t = {.title = title, .prefix = p->name, .table = p->flags};
-    struct plugin_choice *choice = &s->choices[s->choice_count];
-    choice->plugin = p;
-    int status = flags_add(s->flags, &t, &choice->values, err);
-    if (status == 0) {
-        s->choice_count++;
-    }
-    return status;
-}
+/* The flags that choose plugins. */
+static const char *const flag_of_kind[] = {
+    [MU_KIND_ELECTION] = "election",
+    [MU_KIND_REGISTRY] = "registry",
+    [MU_KIND_CONTAINERIZER] = "containerizers",
+    [MU_KIND_API] = "api",
+    [MU_KIND_FRAMEWORK] = "frameworks",
+    [MU_KIND_EXTENSION] = "extensions",
+};
 
 static void put_installed(struct startup *s, uint32_t kind)
 {
@@ -146,79 +138,83 @@ static void put_installed(struct startup *s, uint32_t kind)
     mu_strings_release(&names);
 }
 
-/* Load a plugin and add its flags. Does nothing if the plugin is already chosen, for
- * example when --registry and --app_registry name the same plugin. On an error, appends a
- * line to s->errors. */
-static int choose(struct startup *s, uint32_t kind, const char *name)
+static void refuse_choice(struct startup *s,
+                          uint32_t kind,
+                          const char *name,
+                          bool is_default,
+                          const struct mu_error *err)
 {
-    if (name == NULL) {
-        return 0;
+    (void)mu_buf_puts(&s->errors, err->text);
+    if (err->code == MU_E_NOT_FOUND) {
+        put_installed(s, kind);
+    } else if (kind == MU_KIND_EXTENSION && is_default) {
+        (void)mu_buf_printf(&s->errors, "; --no-%s starts without this extension", name);
     }
+    (void)mu_buf_putc(&s->errors, '\n');
+}
+
+static const struct plugin_choice *
+find_choice(const struct startup *s, uint32_t kind, const char *name)
+{
     for (size_t i = 0; i < s->choice_count; i++) {
         const struct mu_plugin *p = s->choices[i].plugin;
         if (p->kind == kind && strcmp(p->name, name) == 0) {
-            return 0;
+            return &s->choices[i];
         }
     }
-    struct mu_error err;
-    const struct mu_plugin *plugin = NULL;
-    int status = loader_open(s->loader, kind, name, &plugin, &err);
-    if (status == 0) {
-        status = add_plugin(s, plugin, &err);
-    }
-    if (status < 0) {
-        (void)mu_buf_puts(&s->errors, err.text);
-        if (status == MU_E_NOT_FOUND) {
-            put_installed(s, kind);
-        }
-        (void)mu_buf_putc(&s->errors, '\n');
-    }
-    return status;
+    return NULL;
 }
 
-static int choose_all(struct startup *s, const struct options_selection *selection)
+/* Load a plugin. Does nothing if the plugin is already chosen, for example when
+ * --registry and --app_registry name the same plugin. On an error, appends a line to
+ * s->errors. */
+static void choose(struct startup *s, uint32_t kind, const char *name, const char *flag)
 {
-    int status = 0;
+    if (name == NULL || find_choice(s, kind, name) != NULL) {
+        return;
+    }
+    struct plugin_choice c = {.flag = flag,
+                              .is_default = !mu_flags_is_set(s->core, flag)};
+    struct mu_error err;
+    if (loader_open(s->loader, kind, name, &c.plugin, &err) < 0) {
+        refuse_choice(s, kind, name, c.is_default, &err);
+    } else {
+        s->choices[s->choice_count++] = c;
+    }
+}
+
+static void choose_all(struct startup *s, const struct options_selection *selection)
+{
     for (size_t i = 0; i < selection->framework_count; i++) {
-        int one = choose(s, MU_KIND_FRAMEWORK, selection->frameworks[i]);
-        status = one < 0 ? one : status;
+        choose(s, MU_KIND_FRAMEWORK, selection->frameworks[i], "frameworks");
     }
     for (size_t i = 0; i < selection->containerizer_count; i++) {
-        int one = choose(s, MU_KIND_CONTAINERIZER, selection->containerizers[i]);
-        status = one < 0 ? one : status;
+        choose(s, MU_KIND_CONTAINERIZER, selection->containerizers[i], "containerizers");
     }
-    int registry = choose(s, MU_KIND_REGISTRY, selection->registry);
-    int app_registry = registry < 0 && selection->app_registry == selection->registry
-                           ? registry /* this error is reported already */
-                           : choose(s, MU_KIND_REGISTRY, selection->app_registry);
-    int election = choose(s, MU_KIND_ELECTION, selection->election);
-    if (registry < 0 || app_registry < 0 || election < 0) {
-        status = MU_E_PLUGIN;
+    choose(s, MU_KIND_REGISTRY, selection->registry, "registry");
+    if (selection->app_registry != selection->registry) {
+        choose(s, MU_KIND_REGISTRY, selection->app_registry, "app_registry");
     }
+    choose(s, MU_KIND_ELECTION, selection->election, "election");
     for (size_t i = 0; i < selection->api_count; i++) {
-        int one = choose(s, MU_KIND_API, selection->apis[i]);
-        status = one < 0 ? one : status;
+        const char *name = selection->apis[i];
+        bool is_listed = options_lists(s->core, "api", name);
+        choose(s, MU_KIND_API, name, is_listed ? "api" : "mesos_v1");
     }
-    return status;
 }
 
-/* The switch of an extension is a boolean flag with the extension's name. */
-static struct mu_flag switch_of(const char *name)
-{
-    return (struct mu_flag){.name = name,
-                            .type = MU_FLAG_BOOL,
-                            .default_text = "true",
-                            .help = "Load this extension."};
-}
+/* ---- extensions ---- */
 
-/* An extension may give its own name to a flag of another type. The value of that flag is
- * a mistake for this parser, and leaves the extension on. */
-static bool is_switched_off(uint32_t command,
-                            const char *name,
-                            const struct startup_input *in,
-                            const struct arguments *a)
+/* The switch of an extension is a boolean flag with the extension's name. An extension
+ * may give that name to a flag of another type, whose value then asks for it too. */
+enum switch_state { SWITCH_UNSET, SWITCH_OFF, SWITCH_ON, SWITCH_HAS_VALUE };
+
+static enum switch_state read_switch(uint32_t command,
+                                     const char *name,
+                                     const struct startup_input *in,
+                                     const struct arguments *a)
 {
-    const struct mu_flag table[] = {switch_of(name), {0}};
+    const struct mu_flag table[] = {{name, MU_FLAG_BOOL, 0, "true", NULL, ""}, {0}};
     const struct flags_input input = {.argc = (int)a->rest.count,
                                       .argv = a->rest.v,
                                       .envp = in->envp,
@@ -226,66 +222,216 @@ static bool is_switched_off(uint32_t command,
     struct flags *f = flags_create();
     flags_set_command(f, command); /* read the same variables as phase 2 */
     const struct mu_flags *values = NULL;
-    struct mu_error err;
-    MU_AUTO_BUF(ignored, TEXT_MAX);
-    bool is_off = false;
+    MU_AUTO_BUF(ignored, TEXT_MAX); /* phase 2 reports all mistakes */
+    enum switch_state state = SWITCH_UNSET;
     if (flags_add(f, &(struct flags_table){.title = name, .table = table}, &values,
-                  &err) == 0) {
+                  NULL) == 0) {
         int status = flags_parse(f, &input, &ignored, &ignored);
-        (void)status; /* phase 2 reports all mistakes */
-        is_off = !mu_flags_bool(values, name);
+        if (mu_flags_is_set(values, name)) {
+            state = mu_flags_bool(values, name) ? SWITCH_ON : SWITCH_OFF;
+        } else if (status < 0) {
+            state = SWITCH_HAS_VALUE;
+        }
     }
     flags_destroy(f);
-    return is_off;
+    return state;
 }
 
-/* An extension that is switched off is not even opened, so that the switch also helps
- * against a broken file. */
-static int choose_extensions(struct startup *s,
-                             uint32_t roles,
-                             const struct startup_input *in,
-                             const struct arguments *a)
+static void leave_out(struct startup *s, const struct mu_plugin *p, const char *reason)
 {
-    loader_list(s->loader, MU_KIND_EXTENSION, &s->extensions);
-    if (s->extensions.count > RUNTIME_EXTENSIONS_MAX) {
+    (void)mu_buf_printf(&s->left_out, "%s_%s is not loaded: %s\n",
+                        loader_kind_name(p->kind), p->name, reason);
+}
+
+/* Only the help opens an extension that is not wanted, so that --no-NAME and
+ * --extensions also help against a broken file. */
+static void choose_extension(struct startup *s,
+                             const char *name,
+                             enum switch_state state,
+                             uint32_t roles,
+                             bool is_help)
+{
+    bool is_listed = options_lists(s->core, "extensions", name);
+    bool is_named = is_listed || state == SWITCH_ON || state == SWITCH_HAS_VALUE;
+    bool is_wanted = state != SWITCH_OFF &&
+                     (is_named || options_lists(s->core, "extensions", "default"));
+    if (is_listed && state == SWITCH_OFF) {
+        (void)mu_buf_printf(&s->errors,
+                            "--no-%s: --extensions names this plugin; remove it there\n",
+                            name);
+    }
+    const struct mu_plugin *p = NULL;
+    struct mu_error err;
+    if ((is_wanted || is_help) &&
+        loader_open(s->loader, MU_KIND_EXTENSION, name, &p, &err) < 0 && is_wanted) {
+        refuse_choice(s, MU_KIND_EXTENSION, name, !is_named, &err);
+    }
+    bool is_for_others = p != NULL && (p->roles & roles) == 0;
+    if (!is_for_others || state == SWITCH_ON) {
+        mu_auto_free char *help =
+            mu_xasprintf("Load this extension: %s.", p != NULL ? p->summary : name);
+        mu_pairs_set(&s->switch_helps, name, help);
+    }
+    if (is_for_others && is_named) {
+        /* This is no error, because a master and an agent may share their flags. */
+        leave_out(s, p, "it is for processes with another role");
+    }
+    if (p != NULL && is_wanted && !is_for_others) {
+        s->choices[s->choice_count++] = (struct plugin_choice){
+            .plugin = p,
+            .flag = is_named && !is_listed ? p->name : "extensions",
+            .is_default = !is_named};
+    } else if (p != NULL) {
+        loader_close(s->loader, p); /* it and its libraries would take memory */
+    }
+}
+
+static void choose_extensions(struct startup *s,
+                              uint32_t roles,
+                              const struct startup_input *in,
+                              const struct arguments *a)
+{
+    struct mu_strings installed = {0};
+    loader_list(s->loader, MU_KIND_EXTENSION, &installed);
+    if (installed.count > RUNTIME_EXTENSIONS_MAX) {
         (void)mu_buf_printf(&s->errors,
                             "%zu extensions are installed, and at most %d may be\n",
-                            s->extensions.count, RUNTIME_EXTENSIONS_MAX);
-        return MU_E_PLUGIN;
+                            installed.count, RUNTIME_EXTENSIONS_MAX);
     }
-    int status = 0;
-    size_t switches = 0;
-    struct mu_error err;
-    for (size_t i = 0; i < s->extensions.count; i++) {
-        const char *name = s->extensions.v[i];
-        const struct mu_plugin *p = NULL;
-        if (!is_switched_off(s->command, name, in, a)) {
-            int one = loader_open(s->loader, MU_KIND_EXTENSION, name, &p, &err);
-            if (one == 0 && (p->roles & roles) == 0) {
-                loader_close(s->loader, p); /* it and its libraries would take memory */
-                continue;
-            }
-            if (one < 0 || add_plugin(s, p, &err) < 0) {
-                (void)mu_buf_printf(&s->errors,
-                                    "%s; --no-%s starts without this extension\n",
-                                    err.text, name);
-                status = MU_E_PLUGIN;
-            }
+    for (size_t i = 0; i < installed.count && i < RUNTIME_EXTENSIONS_MAX; i++) {
+        const char *name = installed.v[i];
+        choose_extension(s, name, read_switch(s->command, name, in, a), roles,
+                         a->ask.help != NULL);
+    }
+    const char *const *names = NULL;
+    size_t count = mu_flags_list(s->core, "extensions", &names);
+    for (size_t i = 0; i < count; i++) {
+        bool is_known = strcmp(names[i], "default") == 0;
+        for (size_t k = 0; k < installed.count && !is_known; k++) {
+            is_known = strcmp(installed.v[k], names[i]) == 0;
         }
-        if (!flags_has(s->flags, name)) {
-            s->switches[switches++] = switch_of(name);
+        if (!is_known) {
+            struct mu_error err;
+            (void)mu_fail(&err, MU_E_NOT_FOUND,
+                          "--extensions: there is no extension '%.80s'", names[i]);
+            refuse_choice(s, MU_KIND_EXTENSION, names[i], false, &err);
         }
     }
-    const struct flags_table t = {.title = "Extensions", .table = s->switches};
-    if (switches > 0 && flags_add(s->flags, &t, NULL, &err) < 0) {
-        (void)mu_buf_printf(&s->errors, "an extension's name must suit a flag: %s\n",
-                            err.text);
-        status = MU_E_PLUGIN;
-    }
-    return status;
+    mu_strings_release(&installed);
 }
 
-/* Phase 1: find out which plugins to load, and load them. */
+/* ---- needs ---- */
+
+struct offer_search {
+    const char *interface;
+    struct mu_buf *out;
+    bool is_found;
+};
+
+static void put_offering_plugin(void *arg, const struct loader_found *found)
+{
+    struct offer_search *search = arg;
+    const struct mu_plugin *p = found->plugin;
+    if (p != NULL && loader_offers(p, search->interface)) {
+        search->is_found = true;
+        (void)mu_buf_printf(search->out,
+                            "; %s_%s offers it, but is not loaded (see --%s)",
+                            loader_kind_name(p->kind), p->name, flag_of_kind[p->kind]);
+    }
+}
+
+static void
+refuse_lack(struct startup *s, const struct plugin_choice *c, const char *lack)
+{
+    struct offer_search search = {.interface = lack, .out = &s->errors};
+    (void)mu_buf_printf(&s->errors, "--%s: %s_%s needs the interface '%s'", c->flag,
+                        loader_kind_name(c->plugin->kind), c->plugin->name, lack);
+    loader_scan(s->loader, put_offering_plugin, &search);
+    (void)mu_buf_puts(&s->errors,
+                      search.is_found ? "\n" : ", which no installed plugin offers\n");
+}
+
+/* Leave out or refuse each plugin that lacks an interface. A process cannot do without
+ * its back ends and frameworks, so their defaults count as named. */
+static void settle_needs(struct startup *s, const struct options_selection *selection)
+{
+    const struct mu_interface of_core[] = {
+        {(selection->roles & MU_ROLE_AGENT) != 0 ? MU_LOCAL_VOLUMES_INTERFACE : "", NULL},
+        {selection->framework_count > 0 ? PLUG_APP_REGISTRY_INTERFACE : "", NULL},
+        {0}};
+    const struct mu_plugin core = {.interfaces = of_core};
+    struct loader_candidate all[RUNTIME_PLUGINS_MAX + 1] = {0};
+    size_t count = s->choice_count;
+    for (size_t i = 0; i <= count; i++) {
+        all[i].plugin = i < count ? s->choices[i].plugin : &core;
+    }
+    loader_find_lacks(all, count + 1, selection->roles);
+    s->choice_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct plugin_choice c = s->choices[i];
+        if (all[i].lack == NULL) {
+            s->choices[s->choice_count++] = c;
+        } else if (c.is_default &&
+                   (c.plugin->kind == MU_KIND_EXTENSION || strcmp(c.flag, "api") == 0)) {
+            mu_auto_free char *reason =
+                mu_xasprintf("it needs the interface '%s'", all[i].lack);
+            leave_out(s, c.plugin, reason);
+            loader_close(s->loader, c.plugin);
+        } else {
+            refuse_lack(s, &c, all[i].lack);
+        }
+    }
+}
+
+/* ---- phase 1 ---- */
+
+static void add_plugin_flags(struct startup *s, bool has_default_apis)
+{
+    MU_AUTO_BUF(apis, TEXT_MAX);
+    size_t count = s->choice_count;
+    s->choice_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct plugin_choice c = s->choices[i];
+        const struct mu_plugin *p = c.plugin;
+        mu_auto_free char *title = startup_plugin_title(p);
+        const struct flags_table t = {
+            .title = title, .prefix = p->name, .table = p->flags};
+        struct mu_error err;
+        if (flags_add(s->flags, &t, &c.values, &err) < 0) {
+            refuse_choice(s, p->kind, p->name, c.is_default, &err);
+            continue;
+        }
+        s->choices[s->choice_count++] = c;
+        if (p->kind == MU_KIND_API && strcmp(c.flag, "api") == 0) {
+            (void)mu_buf_printf(&apis, "%s%s", apis.len > 0 ? "," : "", p->name);
+        }
+    }
+    /* The default of --api shrinks to the plugins that are loaded. */
+    int status =
+        has_default_apis ? flags_assign(s->flags, "api", mu_buf_str(&apis), NULL) : 0;
+    MU_ASSERT(status == 0); /* the flag accepts any list */
+}
+
+static void add_switches(struct startup *s)
+{
+    for (size_t i = 0; i < s->switch_helps.count; i++) {
+        const struct mu_pair *h = &s->switch_helps.v[i];
+        bool is_loaded = find_choice(s, MU_KIND_EXTENSION, h->key) != NULL;
+        s->switches[i] = (struct mu_flag){.name = h->key,
+                                          .type = MU_FLAG_BOOL,
+                                          .bits = FLAGS_YIELDS | FLAGS_SWITCH,
+                                          .default_text = is_loaded ? "true" : "false",
+                                          .help = h->value};
+    }
+    const struct flags_table t = {.title = "Extensions", .table = s->switches};
+    struct mu_error err;
+    if (s->switch_helps.count > 0 && flags_add(s->flags, &t, NULL, &err) < 0) {
+        (void)mu_buf_printf(&s->errors, "an extension's name must suit a flag: %s\n",
+                            err.text);
+    }
+}
+
+/* Find out which plugins to load, and load them. */
 static int select_and_load(struct startup *s,
                            const struct startup_input *in,
                            const struct arguments *a)
@@ -295,18 +441,23 @@ static int select_and_load(struct startup *s,
     (void)parse(s, in, a, true, &ignored);
     /* Phase 2 gives the same warnings again. */
     mu_buf_clear(&s->warnings);
-    struct flags *first = s->flags;
     struct options_selection selection;
     (void)options_select(s->command, s->core, &selection, &ignored);
-    int status = open_loader(s, in, selection.plugin_dir);
-    if (status == 0) {
-        add_core(s); /* a new parser, to which the plugins' tables are added */
-        status = choose_all(s, &selection);
-        status = choose_extensions(s, selection.roles, in, a) < 0 ? MU_E_PLUGIN : status;
+    if (open_loader(s, in, selection.plugin_dir) < 0) {
+        return MU_E_PLUGIN;
     }
-    /* `selection` borrows its names from the first parser, so free that parser last. */
-    flags_destroy(first);
-    return status;
+    choose_all(s, &selection);
+    choose_extensions(s, selection.roles, in, a);
+    /* A plugin that could not be loaded would look like a missing interface. */
+    if (s->errors.len == 0) {
+        settle_needs(s, &selection);
+    }
+    bool has_default_apis = !mu_flags_is_set(s->core, "api");
+    flags_destroy(s->flags);
+    add_core(s); /* a new parser, to which the plugins' tables are added */
+    add_plugin_flags(s, has_default_apis);
+    add_switches(s);
+    return s->errors.len > 0 ? MU_E_PLUGIN : 0;
 }
 
 /* Plugins read ZooKeeper's address from --zk, so store the normalized URL there, even if
@@ -368,6 +519,7 @@ static int choose_master_election(struct startup *s,
         (void)mu_buf_printf(&s->errors, "--master: %s\n", err.text);
         return status;
     }
+    choice->flag = "master";
     choice->is_for_masters = true;
     s->choice_count++;
     return 0;
@@ -473,6 +625,10 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
                             : own_machine_check_flags(s->flags, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     loaded = loaded < 0 ? loaded : find_dialect(s);
+    if (loaded < 0 || parsed < 0) {
+        /* These lines may explain a missing interface or an unknown flag. */
+        (void)mu_buf_puts(&s->errors, mu_buf_str(&s->left_out));
+    }
     if (loaded < 0 || parsed < 0 || resolved < 0) {
         return STARTUP_REFUSED;
     }
@@ -539,6 +695,7 @@ enum startup_outcome startup_prepare(struct startup *s, const struct startup_inp
     mu_buf_init(&s->out, TEXT_MAX);
     mu_buf_init(&s->errors, TEXT_MAX);
     mu_buf_init(&s->warnings, TEXT_MAX);
+    mu_buf_init(&s->left_out, TEXT_MAX);
     s->descriptors_soft = in->descriptors_soft;
     s->descriptors_hard = in->descriptors_hard;
     struct arguments a = {0};
@@ -566,7 +723,8 @@ void startup_release(struct startup *s)
     flags_destroy(s->master_flags);
     loader_destroy(s->loader);
     free(s->core_table);
-    mu_strings_release(&s->extensions);
+    mu_pairs_release(&s->switch_helps);
+    mu_buf_release(&s->left_out);
     mu_buf_release(&s->out);
     mu_buf_release(&s->errors);
     mu_buf_release(&s->warnings);

@@ -45,11 +45,12 @@ struct startup {
     struct log_tool log;    /* of STARTUP_LOG */
     struct plugin_choice choices[RUNTIME_PLUGINS_MAX];
     size_t choice_count;
-    struct mu_strings extensions; /* the names of all that are installed */
+    struct mu_pairs switch_helps; /* an extension's name, and the help of its switch */
     struct mu_flag switches[RUNTIME_EXTENSIONS_MAX + 1];
     const struct mu_scheduler_dialect *dialect; /* of `muster scheduler` */
     uint64_t descriptors_soft, descriptors_hard;
     struct mu_buf out, errors, warnings;
+    struct mu_buf left_out; /* a line for each wanted plugin that is not loaded */
 };
 
 /* Fill s, which must be zeroed. The caller releases s after every outcome. */

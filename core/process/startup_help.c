@@ -33,6 +33,12 @@ void startup_help(const struct flags *f, uint32_t command, struct mu_buf *out)
     (void)mu_buf_puts(out, programs_general_help);
 }
 
+char *startup_plugin_title(const struct mu_plugin *p)
+{
+    return mu_xasprintf("Plugin %s_%s: %s", loader_kind_name(p->kind), p->name,
+                        p->summary);
+}
+
 /* ---- every plugin ---- */
 
 struct every {
@@ -72,8 +78,7 @@ static void put_plugin_flags(void *arg, const struct loader_found *found)
     if (e->as_man && strcmp(p->name, "skeleton") == 0) {
         return; /* the page is made in the build tree, and the skeletons stay there */
     }
-    mu_auto_free char *title =
-        mu_xasprintf("Plugin %s_%s: %s", loader_kind_name(p->kind), p->name, p->summary);
+    mu_auto_free char *title = startup_plugin_title(p);
     const struct flags_table t = {.title = title, .prefix = p->name, .table = p->flags};
     put_table(e, &t, found->file);
 }

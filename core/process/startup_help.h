@@ -9,9 +9,12 @@
 
 struct flags;
 struct loader;
+struct mu_plugin;
 
 /* The help of a subcommand: its flags, and those of the plugins that it would load. */
 void startup_help(const struct flags *f, uint32_t command, struct mu_buf *out);
+/* The heading of a plugin's flags. The caller frees it. */
+char *startup_plugin_title(const struct mu_plugin *p);
 /* Print the texts that startup_help() does not cover: the help topics, the version and
  * the list of plugins. command is 0 if there is no subcommand. Returns false after an
  * error, and appends the reason to errors: an unknown topic, a text that the command line

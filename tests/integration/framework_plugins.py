@@ -150,7 +150,7 @@ def muster_scheduler_connects_each_framework():
 
 def mistakes_are_refused_together():
     for words, texts in [
-        (["master", "--frameworks=", "--api=mesos,marathon"], ["Add apps to --frameworks"]),
+        (["master", "--frameworks=", "--api=mesos,marathon"], ["api_marathon needs the interface 'app_scheduler'; framework_apps offers it"]),
         (["master", "--frameworks=", "--framework_name=x"], ["unknown flag '--framework_name'"]),
         (["master", "--frameworks=nothing"], ["framework_nothing.so"]),
         (["master", "--frameworks=skeleton"], ["--skeleton_command is needed"]),

@@ -40,6 +40,17 @@ struct mu_interface {
     const void *table;
 };
 
+/* Since 0.14. An interface without which a plugin is useless or unsafe. If it is missing,
+ * the plugin is not created. So find_interface() gives it from `attach` on. */
+struct mu_need {
+    const char *interface;
+    uint32_t roles; /* enum mu_roles: only processes with one of them need it; 0: all */
+};
+
+/* Since 0.14. The app scheduler offers this interface, so that plugins can need it. It
+ * has no functions, because plugins reach the apps through struct mu_core. */
+#define MU_APP_SCHEDULER_INTERFACE "app_scheduler"
+
 /* Since 0.11. What the core must know of a plugin before the plugin exists as an
  * instance. */
 enum mu_plugin_traits {
@@ -99,7 +110,8 @@ struct mu_plugin {
      * election takes place, such as "etcd_url". A process that finds no leader names it.
      */
     const char *address_flag;
-    uint32_t traits; /* enum mu_plugin_traits */
+    uint32_t traits;             /* enum mu_plugin_traits */
+    const struct mu_need *needs; /* Since 0.14. Ends with a zeroed entry; NULL: none */
 };
 
 #ifdef MU_STATIC_PLUGINS /* libltdl looks for <module>_LTX_<symbol> first */

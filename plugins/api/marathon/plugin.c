@@ -200,6 +200,8 @@ static const struct plug_app_rights_calls rights_calls = {sizeof(rights_calls),
                                                           mrt_refusal};
 static const struct mu_interface marathon_offers[] = {
     {PLUG_APP_RIGHTS_INTERFACE, &rights_calls}, {0}};
+static const struct mu_need marathon_needs[] = {
+    {MU_APP_SCHEDULER_INTERFACE, MU_ROLE_MASTER | MU_ROLE_SCHEDULER}, {0}};
 
 MU_PLUGIN_DEFINE(api_marathon) = {
     MU_PLUGIN_HEAD,
@@ -214,4 +216,5 @@ MU_PLUGIN_DEFINE(api_marathon) = {
     .stop = marathon_stop,
     .destroy = marathon_destroy,
     .interfaces = marathon_offers,
+    .needs = marathon_needs,
 };

@@ -2,6 +2,7 @@
 #include <muster/kind/extension.h>
 #include <muster/notices.h>
 #include <muster/problems.h>
+#include <muster/store.h>
 
 #include "kit/openapi.h"
 #include "routes.h"
@@ -171,6 +172,7 @@ static const struct mu_problem_calls problem_calls = {
     .struct_size = sizeof(problem_calls), .each_for = each_problem};
 static const struct mu_interface alerts_offers[] = {
     {MU_ALERTS_INTERFACE, &notice_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+static const struct mu_need alerts_needs[] = {{MU_STORE_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_alerts) = {
     MU_PLUGIN_HEAD,
@@ -186,4 +188,5 @@ MU_PLUGIN_DEFINE(extension_alerts) = {
     .destroy = alerts_destroy,
     .interfaces = alerts_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = alerts_needs,
 };

@@ -18,9 +18,7 @@ has_book(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 {
     const struct alerts *a = arg;
     (void)req;
-    if (a->records.calls == NULL) {
-        plug_refuse(a->host, x, 501, "Alerts need the store. Remove --no-store.");
-    } else if (!a->records.is_loaded) {
+    if (!a->records.is_loaded) {
         plug_refuse(a->host, x, 503, "The leader has not loaded the alerts. Try again.");
     }
     return a->records.is_loaded;

@@ -60,9 +60,8 @@ json_t *apv_read_all(const struct approvals *a)
 enum plug_approval apv_find(void *instance, const char *app_id, const char *setting)
 {
     const struct approvals *a = instance;
-    int rc = plug_records_check(&a->records, NULL);
-    if (rc < 0) {
-        return rc == MU_E_UNSUPPORTED ? PLUG_NOT_APPROVED : PLUG_APPROVALS_NOT_LOADED;
+    if (plug_records_check(&a->records, NULL) < 0) {
+        return PLUG_APPROVALS_NOT_LOADED;
     }
     mu_auto_free char *wider = plug_setting_widen(setting);
     json_auto_t *exact = apv_read(a, app_id, setting),

@@ -239,9 +239,7 @@ has_approvals(void *arg, struct mu_http_exchange *x, const struct mu_http_reques
     const struct approvals *a = arg;
     (void)req;
     int rc = plug_records_check(&a->records, NULL);
-    if (rc == MU_E_UNSUPPORTED) {
-        plug_refuse(a->host, x, 501, "Approvals need the store. Remove --no-store.");
-    } else if (rc < 0) {
+    if (rc < 0) {
         plug_refuse(a->host, x, 503,
                     "The leader has not loaded the approvals. Try again.");
     }

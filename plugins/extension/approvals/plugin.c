@@ -1,5 +1,6 @@
 /* The extension `approvals` lets deployers use single settings. See README.md. */
 #include <muster/kind/extension.h>
+#include <muster/store.h>
 
 #include "codec_routes.h"
 #include "kit/alloc.h"
@@ -52,6 +53,7 @@ static const struct plug_approval_calls approval_calls = {sizeof(approval_calls)
                                                           apv_find};
 static const struct mu_interface approvals_offers[] = {
     {PLUG_APPROVALS_INTERFACE, &approval_calls}, {0}};
+static const struct mu_need approvals_needs[] = {{MU_STORE_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_approvals) = {
     MU_PLUGIN_HEAD,
@@ -67,4 +69,5 @@ MU_PLUGIN_DEFINE(extension_approvals) = {
     .destroy = approvals_destroy,
     .interfaces = approvals_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = approvals_needs,
 };

@@ -318,9 +318,7 @@ static void on_event(void *arg, const struct mu_event *ev)
 
 void asc_driver_start(struct asc_driver *d)
 {
-    if (d->core != NULL) {
-        d->watch = d->core->watch(d->core, on_event, d);
-    }
+    d->watch = d->core->watch(d->core, on_event, d);
 }
 
 void asc_driver_stop(struct asc_driver *d, mu_cb stopped_cb, void *arg)

@@ -30,7 +30,7 @@ struct asc_app {
 
 struct asc_driver {
     const struct mu_host *host;
-    const struct mu_core *core; /* NULL: this master has no app scheduler */
+    const struct mu_core *core;
     struct mu_watch *watch;
     struct mu_timer *timer;
     struct plug_jobs commands;

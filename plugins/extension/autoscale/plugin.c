@@ -81,7 +81,7 @@ static void tell_problems(void *instance, const struct mu_problem_reader *reader
         (void)mu_buf_printf(&text, "'autoscale' of %s ", e->key);
         put_phrase(e->value, &text);
         if (((const struct asc_app *)e->value)->machine.state == ASC_LACKS_CPU) {
-            (void)mu_buf_puts(&text, ". Check that they run without --no-usage");
+            (void)mu_buf_puts(&text, ". Check that they load the extension usage");
         }
         mu_auto_free char *key = plug_format("autoscale%s", e->key);
         mu_auto_free char *command = plug_format("muster app why %s", e->key);
@@ -107,7 +107,8 @@ static int autoscale_create(const struct mu_host *host,
 static void autoscale_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct asc_driver *d = instance;
-    d->core = (roles & MU_ROLE_SCHEDULER) != 0 ? core : NULL;
+    (void)roles;
+    d->core = core;
 }
 
 static int autoscale_start(void *instance, struct mu_error *err)
@@ -138,6 +139,7 @@ static const struct mu_interface autoscale_offers[] = {
     {MU_PROBLEMS_INTERFACE, &autoscale_problems},
     {0}};
 static const struct mu_api_ops autoscale_ops = {sizeof(autoscale_ops), autoscale_attach};
+static const struct mu_need autoscale_needs[] = {{MU_APP_SCHEDULER_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_autoscale) = {
     MU_PLUGIN_HEAD,
@@ -152,4 +154,5 @@ MU_PLUGIN_DEFINE(extension_autoscale) = {
     .destroy = free,
     .interfaces = autoscale_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = autoscale_needs,
 };

@@ -5,9 +5,7 @@ bool bk_admit(void *arg, struct mu_http_exchange *x, const struct mu_http_reques
 {
     const struct bk_env *env = arg;
     (void)req;
-    if (env->records.calls == NULL) {
-        bk_refuse(env, x, 501, "Backups and moves need the store. Remove --no-store.");
-    } else if (!env->records.is_loaded) {
+    if (!env->records.is_loaded) {
         bk_refuse(env, x, 503, "The leader has not loaded the backups. Try again.");
     }
     return env->records.is_loaded;

@@ -1,5 +1,7 @@
 /* The extension `backups`: backups, restores and moves of volumes. See README.md. */
 #include <muster/kind/extension.h>
+#include <muster/local_volumes.h>
+#include <muster/store.h>
 
 #include "agent/works.h"
 #include "interfaces/last_backup.h"
@@ -157,6 +159,11 @@ static const struct mu_interface backups_offers[] = {
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {PLUG_BACKUPS_INTERFACE, &status_calls},
     {0}};
+static const struct mu_need backups_needs[] = {
+    {MU_STORE_INTERFACE, MU_ROLE_MASTER},
+    {MU_APP_SCHEDULER_INTERFACE, MU_ROLE_MASTER},
+    {MU_LOCAL_VOLUMES_INTERFACE, MU_ROLE_AGENT},
+    {0}};
 
 MU_PLUGIN_DEFINE(extension_backups) = {
     MU_PLUGIN_HEAD,
@@ -172,4 +179,5 @@ MU_PLUGIN_DEFINE(extension_backups) = {
     .destroy = backups_destroy,
     .interfaces = backups_offers,
     .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+    .needs = backups_needs,
 };

@@ -172,9 +172,7 @@ static void on_gateway(void *arg, const struct plug_gateway *g)
 json_t *crt_gateways_of(const struct certificates *c, const char *name)
 {
     json_t *all = json_array();
-    if (c->gateways != NULL) {
-        c->gateways->each(c->services, name, on_gateway, all);
-    }
+    c->gateways->each(c->services, name, on_gateway, all);
     return all;
 }
 

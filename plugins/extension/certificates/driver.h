@@ -19,7 +19,7 @@ struct certificates {
     struct plug_jobs jobs;
     struct plug_routes routes;
     struct plug_records records;
-    const struct plug_gateway_calls *gateways; /* NULL: its plugin is off */
+    const struct plug_gateway_calls *gateways;
     void *services, *listener_arg;
     mu_cb listener;
 

@@ -1,5 +1,6 @@
 /* The extension `certificates` orders and renews certificates. See README.md. */
 #include <muster/kind/extension.h>
+#include <muster/store.h>
 
 #include "kit/openapi.h"
 #include "routes.h"
@@ -140,6 +141,8 @@ static const struct mu_problem_calls problem_calls = {
     .struct_size = sizeof(problem_calls), .each_for = crt_each_problem};
 static const struct mu_interface certificates_offers[] = {
     {PLUG_HTTPS_INTERFACE, &https_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+static const struct mu_need certificates_needs[] = {
+    {MU_STORE_INTERFACE, 0}, {PLUG_GATEWAYS_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_certificates) = {
     MU_PLUGIN_HEAD,
@@ -155,4 +158,5 @@ MU_PLUGIN_DEFINE(extension_certificates) = {
     .destroy = certificates_destroy,
     .interfaces = certificates_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = certificates_needs,
 };

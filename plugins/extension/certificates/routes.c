@@ -27,8 +27,6 @@ admit(struct certificates *c, struct mu_http_exchange *x, bool changes, const ch
         plug_refuse(h, x, 403,
                     "Only administrators change certificates: your role or --acls does "
                     "not allow it.");
-    } else if (c->records.calls == NULL) {
-        plug_refuse(h, x, 501, "Certificates need the store. Remove --no-store.");
     } else if (c->settings == NULL || (c->is_used && c->wanted == NULL)) {
         plug_refuse(h, x, 503, "The leader has not loaded the certificates. Try again.");
     } else if (changes && c->runs.count >= RUNS_MAX) {

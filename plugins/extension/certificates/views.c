@@ -149,7 +149,7 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
     mu_map_foreach (e, &c->book.names) {
         in_use += !crt_is_blank(e->value) && json_object_get(c->wanted, e->key) != NULL;
         json_auto_t *row = row_of(c, e->value, reader->principal, sees_all);
-        if (c->gateways != NULL && plug_get(row, ROW.version) != NULL &&
+        if (plug_get(row, ROW.version) != NULL &&
             json_object_get(c->published, e->key) != NULL) {
             search.name = e->key;
             c->gateways->each(c->services, e->key, tell_of_gateway, &search);

@@ -83,6 +83,8 @@ static const struct plug_folder_calls folder_calls = {sizeof(folder_calls),
                                                       prepare_folders};
 static const struct mu_interface folders_offers[] = {
     {PLUG_FOLDERS_INTERFACE, &folder_calls}, {0}};
+static const struct mu_need folders_needs[] = {
+    {MU_APP_SCHEDULER_INTERFACE, MU_ROLE_MASTER}, {0}};
 
 MU_PLUGIN_DEFINE(extension_folders) = {
     MU_PLUGIN_HEAD,
@@ -98,4 +100,5 @@ MU_PLUGIN_DEFINE(extension_folders) = {
     .destroy = folders_destroy,
     .interfaces = folders_offers,
     .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+    .needs = folders_needs,
 };

@@ -1,5 +1,6 @@
 /* The extension `images`: pushed images on masters and agents. See README.md. */
 #include <muster/kind/extension.h>
+#include <muster/store.h>
 
 #include "claims.h"
 #include "interfaces/projects.h"
@@ -339,6 +340,7 @@ static const struct mu_interface images_offers[] = {
     {PLUG_PUSHED_INTERFACE, &pushed_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {0}};
+static const struct mu_need images_needs[] = {{MU_STORE_INTERFACE, MU_ROLE_MASTER}, {0}};
 
 MU_PLUGIN_DEFINE(extension_images) = {
     MU_PLUGIN_HEAD,
@@ -354,4 +356,5 @@ MU_PLUGIN_DEFINE(extension_images) = {
     .destroy = images_destroy,
     .interfaces = images_offers,
     .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+    .needs = images_needs,
 };

@@ -56,10 +56,7 @@ static void begin_json(struct mu_buf *json, struct mu_jw *w)
 static bool has_records(struct img_routes *r, struct mu_http_exchange *x)
 {
     struct mu_error err;
-    if (r->records->store.calls == NULL) {
-        plug_refuse(r->env->host, x, 409,
-                    "Images need the store: remove --no-store from the masters.");
-    } else if (!r->records->store.is_loaded || r->env->is_stopping) {
+    if (!r->records->store.is_loaded || r->env->is_stopping) {
         plug_refuse(r->env->host, x, 503,
                     "The leader has not loaded the list of images. Try again.");
     } else if (strcmp(r->env->host->http_request_of(x)->method, "GET") != 0 &&

@@ -63,7 +63,6 @@ struct judge {
     struct mu_watch *watch;
     struct mu_timer *timer;
     struct plug_jobs commands;
-    bool has_scheduler;
     int64_t lead_ms; /* wall: older deployments are inherited; 0: it does not lead yet */
     struct mu_map trials; /* app id -> struct trial */
     struct jdg_recent recent;
@@ -583,19 +582,17 @@ static int judge_create(const struct mu_host *host,
 static void judge_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct judge *j = instance;
+    (void)roles;
     j->core = core;
-    j->has_scheduler = (roles & MU_ROLE_SCHEDULER) != 0;
 }
 
 static int judge_start(void *instance, struct mu_error *err)
 {
     (void)err;
     struct judge *j = instance;
-    if (j->has_scheduler) {
-        j->watch = j->core->watch(j->core, on_judge_event, j);
-        j->counts =
-            j->host->find_interface(j->host, PLUG_ATTEMPT_COUNTS_INTERFACE, &j->counter);
-    }
+    j->watch = j->core->watch(j->core, on_judge_event, j);
+    j->counts =
+        j->host->find_interface(j->host, PLUG_ATTEMPT_COUNTS_INTERFACE, &j->counter);
     if (j->counts != NULL) {
         j->counts->listen(j->counter, on_request_count, j);
     }
@@ -621,6 +618,7 @@ static const struct mu_api_ops judge_ops = {sizeof(judge_ops), judge_attach};
 static const uint32_t judge_presence = sizeof(judge_presence);
 static const struct mu_interface judge_offers[] = {
     {PLUG_JUDGE_INTERFACE, &judge_presence}, {0}};
+static const struct mu_need judge_needs[] = {{MU_APP_SCHEDULER_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_judge) = {
     MU_PLUGIN_HEAD,
@@ -635,4 +633,5 @@ MU_PLUGIN_DEFINE(extension_judge) = {
     .destroy = free,
     .interfaces = judge_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = judge_needs,
 };

@@ -42,7 +42,6 @@ struct people {
     const struct mu_gate_calls *gate; /* NULL: not everybody must sign in */
     void *gate_instance;
     struct plug_records records;
-    bool has_store;  /* the process has the extension `store` */
     bool is_running; /* the records are open */
     struct plug_jobs jobs;
     struct plug_routes routes;

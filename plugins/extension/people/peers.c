@@ -60,8 +60,7 @@ ask(struct people *p, const char *address, json_t *question, mu_session_cb cb, v
         is_about_token ? p->token_questions : p->questions.count - p->token_questions;
     if (!p->is_running || alike >= QUESTIONS_MAX) {
         cb(arg, MU_E_UNAVAILABLE,
-           !p->is_running ? "this master stops, or has --no-store"
-                          : "too many people sign in at once");
+           !p->is_running ? "this master stops" : "too many people sign in at once");
         return;
     }
     const struct plug_question request = {"POST", PPL_PEER_PATH, body,

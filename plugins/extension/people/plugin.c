@@ -3,6 +3,7 @@
 
 #include <muster/kind/extension.h>
 #include <muster/problems.h>
+#include <muster/store.h>
 
 #include "admin_password.h"
 #include "credentials/digest.h"
@@ -24,9 +25,6 @@ static int
 identify(void *instance, const char *token, struct mu_identity *out, struct mu_error *err)
 {
     struct people *p = instance;
-    if (!p->has_store) {
-        return mu_fail(err, MU_E_INVALID, "tokens need the store of plugins");
-    }
     int rc = ppl_check_lead(p, NULL) == 0 ? ppl_identify(p, token, out, err)
                                           : ppl_guest_identify(p, token, out, err);
     p->has_open = p->has_open || rc == 0;
@@ -99,9 +97,7 @@ static void sign_in(
     void *instance, const char *name, const char *password, mu_session_cb cb, void *arg)
 {
     struct people *p = instance;
-    if (!p->has_store) {
-        cb(arg, MU_E_INVALID, "");
-    } else if (ppl_check_lead(p, NULL) == 0) {
+    if (ppl_check_lead(p, NULL) == 0) {
         ppl_sign_in(p, name, password, cb, arg);
     } else {
         pass_on(p, name, password, cb, arg);
@@ -202,11 +198,9 @@ static int people_start(void *instance, struct mu_error *err)
     const struct mu_host *h = p->host;
     const struct plug_records_user user = {ppl_kinds, .loaded = ppl_on_loaded,
                                            .lost = ppl_on_lost};
-    void *store;
-    p->has_store = h->find_interface(h, MU_STORE_INTERFACE, &store) != NULL;
     p->gate = h->find_interface(h, MU_GATE_INTERFACE, &p->gate_instance);
     int rc = ppl_routes_add(p, err);
-    if (rc < 0 || !p->has_store || p->gate == NULL) {
+    if (rc < 0 || p->gate == NULL) {
         return rc;
     }
     ppl_admin_start(p);
@@ -262,6 +256,7 @@ static const struct mu_interface people_offers[] = {
     {MU_PEOPLE_INTERFACE, &people_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {0}};
+static const struct mu_need people_needs[] = {{MU_STORE_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_people) = {
     MU_PLUGIN_HEAD,
@@ -276,4 +271,5 @@ MU_PLUGIN_DEFINE(extension_people) = {
     .destroy = people_destroy,
     .interfaces = people_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = people_needs,
 };

@@ -131,14 +131,12 @@ has_people(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 {
     const struct people *p = ((const struct ppl_route *)arg)->p;
     (void)req;
-    if (p->gate == NULL || !p->has_store) {
-        plug_refuse(p->host, x, 409, "%s",
-                    !p->has_store
-                        ? "Users and tokens need the store. Remove --no-store."
-                        : "Users and tokens need a cluster at which everybody signs in. "
-                          "Use 'muster init', or give the masters --credentials, "
-                          "--authenticate_http_readonly, --authenticate_http_readwrite "
-                          "and --authenticate_agents.");
+    if (p->gate == NULL) {
+        plug_refuse(p->host, x, 409,
+                    "Users and tokens need a cluster at which everybody signs in. "
+                    "Use 'muster init', or give the masters --credentials, "
+                    "--authenticate_http_readonly, --authenticate_http_readwrite "
+                    "and --authenticate_agents.");
         return false;
     }
     return true;

@@ -28,10 +28,6 @@ static void refuse_unready(struct prj *p, struct mu_http_exchange *x, int code)
                     "A project has at most %d apps and jobs. Name a group inside this "
                     "one, or an app.",
                     PRJ_MEMBERS_MAX);
-    } else if (code == MU_E_UNSUPPORTED) {
-        plug_refuse(
-            p->host, x, 501,
-            "Projects need a leader with the app scheduler, and without --no-store.");
     } else if (code == MU_E_CORRUPT) {
         plug_refuse(p->host, x, 500,
                     "The store of the projects or of the jobs is damaged. 'muster "

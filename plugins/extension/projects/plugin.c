@@ -2,6 +2,7 @@
 #include <muster/kind/extension.h>
 #include <muster/locked/api.h>
 #include <muster/locked/plugin.h>
+#include <muster/store.h>
 
 #include "chores.h"
 #include "codec_maintenance.h"
@@ -228,6 +229,8 @@ static const struct mu_interface projects_offers[] = {
     {PLUG_MAINTENANCE_INTERFACE, &prj_maintenance_calls},
     {MU_PROBLEMS_INTERFACE, &release_problem_calls},
     {0}};
+static const struct mu_need projects_needs[] = {
+    {MU_STORE_INTERFACE, 0}, {MU_APP_SCHEDULER_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_projects) = {
     MU_LOCKED_HEAD,
@@ -243,4 +246,5 @@ MU_PLUGIN_DEFINE(extension_projects) = {
     .destroy = projects_destroy,
     .interfaces = projects_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = projects_needs,
 };

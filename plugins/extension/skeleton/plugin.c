@@ -2,7 +2,7 @@
  * and GET reads it. Other plugins read it through the interface "skeleton".
  *
  * An extension is like an api plugin, whose skeleton explains the rules. But no flag has
- * to name it: it loads if it is installed, unless --no-skeleton is given. */
+ * to name it: by default, it loads if it is installed. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -145,9 +145,6 @@ static int skeleton_start(void *instance, struct mu_error *err)
                                   .arg = s};
     void *offerer;
     s->store = s->host->find_interface(s->host, MU_STORE_INTERFACE, &offerer);
-    if (s->store == NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "it needs the store: remove --no-store");
-    }
     int rc = s->host->http_serve(s->host, &route, err);
     route.action = MU_ACTION_CHANGE;
     route.method = "PUT";
@@ -167,6 +164,8 @@ static void skeleton_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static const struct mu_api_ops skeleton_ops = {sizeof(skeleton_ops), skeleton_attach};
 static const struct mu_interface skeleton_offers[] = {{"skeleton", &skeleton_table}, {0}};
+/* The extension is not loaded without these interfaces. */
+static const struct mu_need skeleton_needs[] = {{MU_STORE_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_skeleton) = {
     MU_PLUGIN_HEAD,
@@ -181,4 +180,5 @@ MU_PLUGIN_DEFINE(extension_skeleton) = {
     .destroy = free,
     .interfaces = skeleton_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = skeleton_needs,
 };

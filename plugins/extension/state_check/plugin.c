@@ -156,9 +156,6 @@ static int check_start(void *instance, struct mu_error *err)
     };
     cfg.registry =
         c->host->find_interface(c->host, PLUG_APP_REGISTRY_INTERFACE, &cfg.instance);
-    if (cfg.registry == NULL) {
-        return 0;
-    }
     c->record =
         (struct stc_record){.host = c->host, .core = c->core, .registry = cfg.registry};
     stc_record_open(&c->record);
@@ -193,6 +190,7 @@ static const struct mu_interface check_offers[] = {
     {0}};
 static const struct mu_api_ops check_ops = {.struct_size = sizeof(check_ops),
                                             .attach = check_attach};
+static const struct mu_need check_needs[] = {{PLUG_APP_REGISTRY_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_state_check) = {
     MU_PLUGIN_HEAD,
@@ -207,4 +205,5 @@ MU_PLUGIN_DEFINE(extension_state_check) = {
     .destroy = check_destroy,
     .interfaces = check_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = check_needs,
 };

@@ -330,7 +330,8 @@ on_ticket(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     struct trn *t = arg;
     struct trn_turns all = {0};
     (void)req;
-    /* Tickets rise also if the clock falls. Without the store, the clock is enough. */
+    /* Tickets rise also if the clock falls. Until the store is loaded, the clock is
+     * enough. */
     (void)trn_records_read(&t->records, &all, NULL);
     if (all.count > 0 && all.v[all.count - 1].ticket > t->last_ticket) {
         t->last_ticket = all.v[all.count - 1].ticket;

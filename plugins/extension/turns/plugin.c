@@ -1,6 +1,7 @@
 /* The extension `turns`: an older `muster apply` never undoes a newer one. See README.md.
  */
 #include <muster/kind/extension.h>
+#include <muster/store.h>
 
 #include "codec_route.h"
 #include "interfaces/turns.h"
@@ -72,6 +73,7 @@ static const struct mu_api_ops turns_ops = {sizeof(turns_ops), turns_attach};
 static const struct plug_turn_calls turn_calls = {sizeof(turn_calls), is_turn_taken};
 static const struct mu_interface turns_offers[] = {{PLUG_TURNS_INTERFACE, &turn_calls},
                                                    {0}};
+static const struct mu_need turns_needs[] = {{MU_STORE_INTERFACE, 0}, {0}};
 
 MU_PLUGIN_DEFINE(extension_turns) = {
     MU_PLUGIN_HEAD,
@@ -86,4 +88,5 @@ MU_PLUGIN_DEFINE(extension_turns) = {
     .destroy = turns_destroy,
     .interfaces = turns_offers,
     .roles = MU_ROLE_MASTER,
+    .needs = turns_needs,
 };

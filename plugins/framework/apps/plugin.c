@@ -230,8 +230,11 @@ static const struct mu_framework_ops ops = {
 
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       scheduler_driver_advise};
-static const struct mu_interface apps_offers[] = {{MU_PROBLEMS_INTERFACE, &problem_calls},
-                                                  {0}};
+static const uint32_t apps_presence = sizeof(apps_presence);
+static const struct mu_interface apps_offers[] = {
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {MU_APP_SCHEDULER_INTERFACE, &apps_presence},
+    {0}};
 
 MU_PLUGIN_DEFINE(framework_apps) = {
     MU_LOCKED_HEAD,

@@ -205,6 +205,67 @@ static void first_directory_wins_and_scan_reports_every_file(void **state)
     test_remove_tree(dir);
 }
 
+/* Each plugin is written as "OFFERS:NEEDS", with a letter for each interface. Only agents
+ * need one in upper case. The result has each plugin's lack, or '.'. */
+static void a_plugin_lacks_what_no_working_plugin_offers(void **state)
+{
+    (void)state;
+    enum { MOST = 4, MASTER = MU_ROLE_MASTER, AGENT = MU_ROLE_AGENT };
+    static const char names[][2] = {"a", "b", "c"};
+    static const struct {
+        const char *plugins[MOST];
+        uint32_t roles;
+        const char *lacks;
+    } cases[] = {
+        {{":a", "a:"}, MASTER, ".."},
+        {{":a", "b:"}, MASTER, "a."},
+        {{":ab", "ca:"}, MASTER, "b."},
+        {{":a", "a:b", "b:c", ":"}, MASTER, "abc."},
+        {{"b:c", "a:b", ":a"}, MASTER, "cba"},
+        {{"a:b", "b:a"}, MASTER, ".."},
+        {{"a:b", "b:ac"}, MASTER, "bc"},
+        {{":a", "a:c", "a:"}, MASTER, ".c."},
+        {{"b:A", ":b"}, MASTER, ".."},
+        {{"b:A", ":b"}, AGENT, "ab"},
+        {{"b:A", ":b"}, MASTER | AGENT, "ab"},
+    };
+    for (size_t c = 0; c < MU_COUNT_OF(cases); c++) {
+        struct mu_interface offers[MOST][MOST] = {0};
+        struct mu_need needs[MOST][MOST] = {0};
+        struct mu_plugin plugins[MOST];
+        struct loader_candidate all[MOST];
+        size_t count = strlen(cases[c].lacks);
+        for (size_t i = 0; i < count; i++) {
+            const char *at = cases[c].plugins[i];
+            for (size_t k = 0; *at != ':'; at++) {
+                offers[i][k++].name = names[*at - 'a'];
+            }
+            for (size_t k = 0; *++at != '\0'; k++) {
+                needs[i][k] = *at < 'a' ? (struct mu_need){names[*at - 'A'], AGENT}
+                                        : (struct mu_need){names[*at - 'a'], 0};
+            }
+            plugins[i] = (struct mu_plugin){MU_PLUGIN_HEAD, .interfaces = offers[i],
+                                            .needs = needs[i]};
+            all[i] = (struct loader_candidate){.plugin = &plugins[i]};
+        }
+        loader_find_lacks(all, count, cases[c].roles);
+        char lacks[MOST + 1] = "";
+        for (size_t i = 0; i < count; i++) {
+            lacks[i] = *(all[i].lack != NULL ? all[i].lack : ".");
+        }
+        assert_string_equal(lacks, cases[c].lacks);
+    }
+}
+
+static void a_descriptor_of_the_previous_release_has_no_needs(void **state)
+{
+    (void)state;
+    static const struct mu_need behind_its_end[] = {{"a", 0}, {0}};
+    const struct mu_plugin old = {.struct_size = offsetof(struct mu_plugin, needs),
+                                  .needs = behind_its_end};
+    assert_null(loader_needs(&old)->interface);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +273,8 @@ int main(void)
         cmocka_unit_test(each_broken_plugin_is_refused_with_its_reason),
         cmocka_unit_test(the_error_for_a_missing_plugin_names_the_searched_directories),
         cmocka_unit_test(a_framework_must_be_locked_and_name_its_store_well),
+        cmocka_unit_test(a_plugin_lacks_what_no_working_plugin_offers),
+        cmocka_unit_test(a_descriptor_of_the_previous_release_has_no_needs),
         cmocka_unit_test(names_that_are_paths_are_refused),
         cmocka_unit_test(first_directory_wins_and_scan_reports_every_file),
     };

@@ -311,12 +311,11 @@ static int start_works(struct bk_env *env, struct mu_error *err)
     a->local =
         env->host->find_interface(env->host, MU_LOCAL_VOLUMES_INTERFACE, &a->instance);
     (void)env->core->query(env->core, MU_Q_LOCAL_AGENT, NULL, take_root, a);
-    if (a->root == NULL || a->local == NULL ||
-        a->local->watch(a->instance, &watcher, a) < 0) {
+    if (a->root == NULL || a->local->watch(a->instance, &watcher, a) < 0) {
         a->local = NULL;
         return mu_fail(err, MU_E_UNSUPPORTED,
-                       "the interface '" MU_LOCAL_VOLUMES_INTERFACE
-                       "' is missing, or another plugin watches it. Add --no-backups");
+                       "another plugin watches the interface '" MU_LOCAL_VOLUMES_INTERFACE
+                       "'. Add --no-backups");
     }
     clean_leftovers(a);
     static const struct plug_route rows[] = {

@@ -15,9 +15,9 @@ enum { UNFINISHED_MAX = 200, STUCK_MS = 30000, PROBLEM_SHOWN_MS = 3600 * 1000 };
 static bool check_release_store(struct prj *p, struct mu_http_exchange *x)
 {
     int rc = plug_records_check(&p->records, NULL);
-    if (rc == MU_E_UNSUPPORTED || rc == MU_E_CORRUPT) {
+    if (rc == MU_E_CORRUPT) {
         plug_refuse(p->host, x, 501,
-                    "Release records need the leader's store, which is off or damaged.");
+                    "Release records need the leader's store, which is damaged.");
     } else if (rc < 0) {
         plug_refuse(p->host, x, 503,
                     "The leader has not loaded the releases yet. Try again.");

@@ -9,7 +9,7 @@
 static bool is_loading(const struct prj *p)
 {
     int rc = plug_records_check(&p->records, NULL);
-    return rc < 0 && rc != MU_E_UNSUPPORTED && rc != MU_E_CORRUPT;
+    return rc < 0 && rc != MU_E_CORRUPT;
 }
 
 /* The first comparison is much cheaper, and usually enough. */

@@ -65,23 +65,18 @@ static void x_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static const struct greeting greeting = {sizeof(greeting), text_of};
 static const struct mu_interface interfaces[] = {{X_OFFERS, &greeting}, {0}};
+static const struct mu_need needs[] = {{X_NEEDS, 0}, {0}};
 static const struct mu_api_ops ops = {.struct_size = sizeof(ops), .attach = x_attach};
 /* With MU_FLAG_GLOBAL_NAME, this flag has the name of the extension's switch. */
 static const struct mu_flag flags[] = {
     {X_NAME, MU_FLAG_STRING, X_BITS, "hello", NULL, "A text."}, {0}};
 
 MU_PLUGIN_DEFINE(extension_x) = {
-    MU_PLUGIN_HEAD,
-    .kind = MU_KIND_EXTENSION,
-    .roles = X_ROLES,
-    .interfaces = interfaces,
-    .name = X_NAME,
-    .version = "1",
-    .summary = "for a test",
-    .flags = flags,
-    .ops = &ops,
-    .create = x_create,
-    .start = x_start,
-    .stop = x_stop,
-    .destroy = free,
+    MU_PLUGIN_HEAD,     .kind = MU_KIND_EXTENSION,
+    .roles = X_ROLES,   .interfaces = interfaces,
+    .needs = needs,     .name = X_NAME,
+    .version = "1",     .summary = "for a test",
+    .flags = flags,     .ops = &ops,
+    .create = x_create, .start = x_start,
+    .stop = x_stop,     .destroy = free,
 };
