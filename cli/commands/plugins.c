@@ -34,6 +34,23 @@ static const char *shown_plugin_name(const json_t *plugin)
                                                          : cli_text(plugin, "name");
 }
 
+/* A host of version 0.6.0 reports none of these facts. */
+static void add_facts(struct cli_table *t, const json_t *plugin)
+{
+    MU_AUTO_BUF(needs, 4096);
+    size_t i;
+    json_t *need;
+    json_array_foreach (json_object_get(plugin, "needs"), i, need) {
+        (void)mu_buf_printf(&needs, "%s%s", i > 0 ? "," : "",
+                            json_is_string(need) ? json_string_value(need) : "?");
+    }
+    cli_table_add(t, CLI_PLAIN, cli_text(plugin, "abi"));
+    cli_table_addf(t, CLI_PLAIN, "%s%s", cli_text(plugin, "flag"),
+                   json_is_true(json_object_get(plugin, "default")) ? " (default)" : "");
+    cli_table_add(t, CLI_PLAIN, mu_buf_str(&needs));
+    cli_table_add(t, CLI_PLAIN, cli_text(plugin, "summary"));
+}
+
 /* Returns the number of processes whose plugins are not known. */
 static size_t
 add_processes(struct cli_table *t, const char *role, const json_t *processes)
@@ -51,6 +68,7 @@ add_processes(struct cli_table *t, const char *role, const json_t *processes)
             cli_table_add(t, CLI_PLAIN, role);
             cli_table_add(t, CLI_PLAIN, shown_plugin_name(one));
             cli_table_add(t, CLI_PLAIN, cli_text(one, "version"));
+            add_facts(t, one);
         }
     }
     return unknown;
@@ -59,7 +77,10 @@ add_processes(struct cli_table *t, const char *role, const json_t *processes)
 int cli_plugin_list(struct cli_session *s)
 {
     static const struct cli_column columns[] = {
-        {.title = "HOST"}, {.title = "ROLE"}, {.title = "PLUGIN"}, {.title = "VERSION"}};
+        {.title = "HOST"},   {.title = "ROLE"},
+        {.title = "PLUGIN"}, {.title = "VERSION"},
+        {.title = "ABI"},    {.title = "FLAG"},
+        {.title = "NEEDS"},  {.title = "PURPOSE", .can_shrink = true}};
     json_auto_t *all = NULL;
     json_auto_t *nodes = NULL;
     int status = cli_view_own(s, "/muster/plugins", &all);

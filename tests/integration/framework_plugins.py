@@ -1,6 +1,8 @@
 """--frameworks: masters without the app scheduler, and the skeleton alone and beside the apps."""
 import base64
 import http.client
+import json
+import re
 import socket
 import subprocess
 
@@ -73,6 +75,27 @@ def a_master_without_frameworks_has_no_marathon():
             check(done.returncode == 0, f"muster backup {words[0]} works", done)
         check(request(c.port, "GET", "/weights")[2] == [{"role": "a", "weight": 2}], "the weight is back")
         check(c.processes[0].stop() == 0, "the process stops in order")
+
+
+def plugins_that_cannot_work_are_left_out():
+    def plugins(c):
+        return {p["name"]: p for p in request(c.port, "GET", "/muster/own-plugins")[2]["plugins"]}
+    of_store = "alerts approvals backups certificates images people projects turns"
+    for flag, absent in ("--no-store", of_store), ("--frameworks=", "autoscale backups folders judge projects state_check"):
+        with Bare([flag], docker=False) as c:
+            named = re.findall(r"extension_(\w+) is not loaded", c.log())
+            check(named == absent.split() and not {f"extension_{name}" for name in named} & set(plugins(c)), f"{flag} leaves extensions out", named)
+    # The agent shares the list with the master, and loads its own part.
+    shared = "--extensions=store,backups,usage"
+    with Bare([shared, "--alerts"], docker=False, two_processes=True, agent_flags=[shared]) as c:
+        listed = json.loads(c.run("plugin", "list", "--json").stdout)
+        got = [{p["name"]: (p["flag"], p["default"], p["needs"]) for p in listed[role][0]["plugins"] if p["name"].startswith(("extension_", "api_marathon"))}
+               for role in ("masters", "agents")]
+        check(got == [{"api_marathon": ("--api", True, ["app_scheduler"]), "extension_alerts": ("--alerts", False, ["store"]),
+                       "extension_backups": ("--extensions", False, ["store", "app_scheduler"]), "extension_store": ("--extensions", False, [])},
+                      {"extension_backups": ("--extensions", False, ["local_volumes"]), "extension_usage": ("--extensions", False, [])}], "each says why it is loaded", got)
+        one, table = plugins(c)["api_marathon"], c.run("plugin", "list").stdout
+        check(re.search(rf"api_marathon +\S+ +0\.\d+ +--api \(default\) +app_scheduler +{re.escape(one['summary'])}\n", table), "the table has the facts", table)
 
 
 def a_master_without_frameworks_demands_passwords():
@@ -165,4 +188,5 @@ def mistakes_are_refused_together():
 
 if __name__ == "__main__":
     cluster.main(a_master_without_frameworks_has_no_marathon, a_master_without_frameworks_demands_passwords, the_skeleton_runs_its_command_once,
-                 the_skeleton_and_the_apps_share_a_master_and_a_backup, muster_scheduler_connects_each_framework, mistakes_are_refused_together)
+                 the_skeleton_and_the_apps_share_a_master_and_a_backup, muster_scheduler_connects_each_framework, mistakes_are_refused_together,
+                 plugins_that_cannot_work_are_left_out)

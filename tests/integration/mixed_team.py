@@ -4,6 +4,7 @@ Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import unittest.mock
@@ -108,6 +109,9 @@ def a_team_works_under_leaders_of_both_versions():
                 run(c.agents[1], cluster.MUSTER)
             c.elect(master)
             check([c.wait_running(app, 1)[0]["id"] for app in ("db", "shop/web")] == tasks, "no task has restarted")
+            if master is old:
+                table = c.muster(binary, "plugin", "list")
+                check(re.search(r"master +api_muster +\S+ *\n", table) and re.search(r"agent +api_muster .* --api", table), "hosts of both versions are listed", table)
             if master is new:
                 for path, body in ("/muster/maintenance/shop", {}), ("/v2/apps/site", {"cmd": "true", "expose": [{"host": "a.test", "requestsPerMinute": 1}]}):
                     status, _, said = c.ask("PUT", path, body, master=new)

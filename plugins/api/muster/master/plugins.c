@@ -11,13 +11,12 @@
 #include "master/codec_plugins.h"
 #include "master/leader.h"
 #include "requests/answers.h"
-#include "views/plugin_view.h"
 
 enum { ROUND_MS = 2000, RETRY_MS = 30 * 1000, DIFFERENCES_MAX = 5 };
 
 struct standby {
-    struct mu_pairs plugins;
-    bool is_known, is_asked, is_listed;
+    json_t *plugins; /* NULL: not known yet */
+    bool is_asked, is_listed;
     uint64_t retry_ms;
 };
 
@@ -28,27 +27,13 @@ struct mst_plugins {
     struct mu_map standbys; /* a master's id -> struct standby */
 };
 
-static void on_plugin_row(void *out, const void *row)
-{
-    const struct plug_plugin_row *p = row;
-    mu_auto_free char *name = plug_format("%s_%s", p->kind, p->name);
-    mu_pairs_set(out, name, p->version);
-}
-
-static struct mu_pairs own_plugins(const struct mst *m)
-{
-    struct mu_pairs own = {0};
-    (void)m->core->query(m->core, PLUG_Q_PLUGINS, NULL, on_plugin_row, &own);
-    return own;
-}
-
 /* ---- asking the standby masters ---- */
 
 static void on_standby_answer(void *arg, const struct mu_http_answer *answer)
 {
     struct standby *s = arg;
     s->is_asked = false;
-    s->is_known = answer->status == 200 && mst_plugins_decode(answer->body, &s->plugins);
+    s->plugins = answer->status == 200 ? mst_plugins_decode(answer->body) : NULL;
 }
 
 static void visit_standby(void *arg, const char *address, const struct mu_member_row *row)
@@ -65,7 +50,7 @@ static void visit_standby(void *arg, const char *address, const struct mu_member
     }
     s->is_listed = true;
     uint64_t now_ms = p->m->host->now_ms(p->m->host);
-    if (!s->is_known && !s->is_asked && now_ms >= s->retry_ms) {
+    if (s->plugins == NULL && !s->is_asked && now_ms >= s->retry_ms) {
         s->is_asked = true;
         s->retry_ms = now_ms + RETRY_MS;
         (void)plug_ask_master(&p->calls, address, &question, on_standby_answer, s);
@@ -81,7 +66,7 @@ static void forget_unlisted(struct mst_plugins *p)
             continue;
         }
         (void)mu_map_remove(&p->standbys, e->key);
-        mu_pairs_release(&s->plugins);
+        json_decref(s->plugins);
         free(s);
     }
 }
@@ -130,22 +115,21 @@ void mst_plugins_release(struct mst *m)
 
 struct listing {
     const struct mst *m;
-    struct mu_pairs own;
+    json_t *own;
     struct mu_jw *w;
     struct mu_strings *advice;
 };
 
 /* NULL: the master is away, has not answered yet, or is too old. */
-static const struct mu_pairs *plugins_of(const struct listing *l,
-                                         const struct mu_member_row *r)
+static const json_t *plugins_of(const struct listing *l, const struct mu_member_row *r)
 {
     if (r->state == MU_MEMBER_LEADS) {
-        return &l->own;
+        return l->own;
     }
     const struct standby *s = l->m->plugins != NULL && r->member->id != NULL
                                   ? mu_map_get(&l->m->plugins->standbys, r->member->id)
                                   : NULL;
-    return s != NULL && s->is_known ? &s->plugins : NULL;
+    return s != NULL ? s->plugins : NULL;
 }
 
 static void put_difference(const char *verb,
@@ -166,23 +150,28 @@ static void compare_master(void *arg, const void *row)
 {
     const struct listing *l = arg;
     const struct mu_member_row *r = row;
-    const struct mu_pairs *theirs = plugins_of(l, r);
-    if (theirs == NULL) {
+    const json_t *plugins = plugins_of(l, r);
+    if (plugins == NULL) {
         return;
     }
+    struct mu_pairs ours = {0}, theirs = {0};
+    mst_plugins_versions(l->own, &ours);
+    mst_plugins_versions(plugins, &theirs);
     MU_AUTO_BUF(list, 4096);
     size_t count = 0;
-    for (size_t i = 0; i < l->own.count; i++) {
-        if (mu_pairs_get(theirs, l->own.v[i].key) == NULL) {
-            put_difference("lacks", l->own.v[i].key, l->own.v[i].value, &count, &list);
+    for (size_t i = 0; i < ours.count; i++) {
+        if (mu_pairs_get(&theirs, ours.v[i].key) == NULL) {
+            put_difference("lacks", ours.v[i].key, ours.v[i].value, &count, &list);
         }
     }
-    for (size_t i = 0; i < theirs->count; i++) {
-        const char *own = mu_pairs_get(&l->own, theirs->v[i].key);
-        if (own == NULL || strcmp(own, theirs->v[i].value) != 0) {
-            put_difference("has", theirs->v[i].key, theirs->v[i].value, &count, &list);
+    for (size_t i = 0; i < theirs.count; i++) {
+        const char *own = mu_pairs_get(&ours, theirs.v[i].key);
+        if (own == NULL || strcmp(own, theirs.v[i].value) != 0) {
+            put_difference("has", theirs.v[i].key, theirs.v[i].value, &count, &list);
         }
     }
+    mu_pairs_release(&ours);
+    mu_pairs_release(&theirs);
     if (count > 0) {
         mu_auto_free char *address = plug_master_address(r->member);
         mu_auto_free char *text = plug_format(
@@ -196,21 +185,21 @@ static void compare_master(void *arg, const void *row)
 
 void mst_plugins_advise(const struct mst *m, struct mu_strings *out)
 {
-    struct listing l = {.m = m, .own = own_plugins(m), .advice = out};
+    json_auto_t *own = mst_plugins_encode(m->core, m->roles);
+    struct listing l = {.m = m, .own = own, .advice = out};
     (void)m->core->query(m->core, MU_Q_MASTERS, NULL, compare_master, &l);
-    mu_pairs_release(&l.own);
 }
 
 static void write_master(void *arg, const void *row)
 {
     const struct listing *l = arg;
     const struct mu_member_row *r = row;
-    const struct mu_pairs *plugins = plugins_of(l, r);
+    const json_t *plugins = plugins_of(l, r);
     mu_jw_object_begin(l->w);
     plug_kv_optional(l->w, "hostname", r->member->hostname);
     mu_jw_kv_int(l->w, "port", r->member->port);
     if (plugins != NULL) {
-        mst_plugins_encode(l->w, plugins);
+        mst_plugins_write(l->w, plugins);
     }
     mu_jw_object_end(l->w);
 }
@@ -226,11 +215,11 @@ void mst_on_plugins(void *arg,
     }
     struct mst_object o;
     mst_object_begin(&o);
-    struct listing l = {.m = m, .own = own_plugins(m), .w = &o.w};
+    json_auto_t *own = mst_plugins_encode(m->core, m->roles);
+    struct listing l = {.m = m, .own = own, .w = &o.w};
     plug_kv_array(&o.w, "masters");
     (void)m->core->query(m->core, MU_Q_MASTERS, NULL, write_master, &l);
     mu_jw_array_end(&o.w);
-    mu_pairs_release(&l.own);
     mst_object_reply(&o, m, x);
 }
 
@@ -238,11 +227,11 @@ void mst_on_own_plugins(void *arg,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req)
 {
-    struct mu_pairs own = own_plugins(arg);
+    const struct mst *m = arg;
+    json_auto_t *own = mst_plugins_encode(m->core, m->roles);
     struct mst_object o;
     (void)req;
     mst_object_begin(&o);
-    mst_plugins_encode(&o.w, &own);
-    mu_pairs_release(&own);
+    mst_plugins_write(&o.w, own);
     mst_object_reply(&o, arg, x);
 }

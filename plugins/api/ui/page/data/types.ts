@@ -658,9 +658,15 @@ export interface RuntimeSwitch {
   }[]; // Images that the new runtime needs. `POST /muster/image-facts` tells whether the host can pull them.
 }
 
+/* A host of version 0.6.0 reports only `name` and `version`. */
 export interface LoadedPlugin {
   name: string; // Kind and name, such as `election_zk`.
   version: string; // Version of the plugin.
+  summary?: string; // Purpose of the plugin.
+  abi?: string; // ABI version that the plugin was built for, such as `0.14`.
+  flag?: string; // Flag that chose the plugin, such as `--api`.
+  default?: boolean; // The plugin is a default of that flag, and was not named.
+  needs?: string[]; // Interfaces that the plugin needs in this process.
 }
 
 export interface OwnPlugins {
