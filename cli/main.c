@@ -188,10 +188,11 @@ static void name_missing_plugin(struct cli_session *s, int status)
     bool has_failed =
         status != CLI_DONE && status != CLI_INTERRUPTED && status != CLI_NOT_FOUND;
     if (has_failed && s->lacks_route && plugin != NULL) {
-        cli_hint(s,
-                 "This needs the plugin %s. 'muster --list_plugins' on the master shows "
-                 "whether its build has it.",
-                 plugin);
+        cli_hint(
+            s,
+            "This needs the plugin %s. 'muster --list_plugins' on the master shows "
+            "whether its build has it, and 'muster plugin list' whether it is loaded.",
+            plugin);
     }
 }
 

@@ -19,7 +19,7 @@ static json_t *ask_alerts(struct cli_session *s,
                           int *out_status)
 {
     return cli_ask_plugin(s, method, path, body,
-                          "Alerts are off: the master has --no-alerts, or is too old.",
+                          "Alerts are off: the master lacks the extension alerts.",
                           out_status);
 }
 

@@ -98,7 +98,7 @@ int cli_search_logs(struct cli_session *s, const char *kind, const char *id)
     struct cli_reply r;
     int status = cli_ask(s, "GET", path, NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "The search is off, because the master has --no-logs.");
+        cli_error(s, "The search is off, because the master lacks the extension logs.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);

@@ -18,7 +18,7 @@
 enum { FAULT_MS = 20000 };
 
 static const char no_addresses[] =
-    "This master has no floating IPs. It has --no-floating.";
+    "This master has no floating IPs. It lacks the extension floating.";
 
 /* The caller frees the phrase. */
 static char *describe_address(const json_t *a)

@@ -119,7 +119,7 @@ static struct way *open_way(struct forwarding *f, struct obstacle *o)
         o->status = 501;
         (void)mu_fail(&o->err, rc,
                       "The task's agent cannot forward ports. It needs "
-                      "the plugin extension_forward, which --no-forward switches off.");
+                      "the plugin extension_forward.");
     }
     if (rc < 0) {
         close_way(f, w);

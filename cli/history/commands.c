@@ -23,7 +23,7 @@ static int ask_history(struct cli_session *s, const char *path, json_t **out)
     int status = cli_ask(s, "GET", path, NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(s, "The master keeps no history: it is older than this command, or "
-                     "runs with --no-history.");
+                     "lacks the extension history.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);

@@ -17,9 +17,8 @@ static json_t *ask_https(struct cli_session *s,
                          const json_t *body,
                          int *out_status)
 {
-    return cli_ask_plugin(
-        s, method, path, body,
-        "The master has --no-certificates, or is too old for certificates.", out_status);
+    return cli_ask_plugin(s, method, path, body,
+                          "The master lacks the extension certificates.", out_status);
 }
 
 static bool

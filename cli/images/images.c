@@ -34,8 +34,7 @@ int cli_images_list(struct cli_session *s, json_t **out)
     int status = cli_ask(s, "GET", "/muster/images", NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(s, "%s keeps no images.", cli_client_shown_url(s->client));
-        cli_hint(
-            s, "It has --no-images, or lacks that plugin. Name an image of a registry.");
+        cli_hint(s, "It lacks the extension images. Name an image of a registry.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);
@@ -350,7 +349,7 @@ int cli_images_get(struct cli_session *s,
     return status;
 }
 
-/* all->cluster stays NULL if the masters have --no-images or --no-store. */
+/* all->cluster stays NULL if the masters lack the extension images. */
 static int look_for_image_store(struct cli_session *s, struct cli_images *all)
 {
     struct cli_reply r;

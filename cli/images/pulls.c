@@ -143,7 +143,8 @@ int cli_pulls_check_current(struct cli_session *s,
         return CLI_DONE;
     }
     cli_error(s,
-              "%s has a newer image, but a leader with --no-projects cannot deploy it "
+              "%s has a newer image, but a leader without the extension projects cannot "
+              "deploy it "
               "this way. Use: muster app restart %s",
               image, app + 1);
     return CLI_FAILED;

@@ -10,7 +10,7 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-#define APPROVALS_OFF "Approvals are off: the master has --no-approvals."
+#define APPROVALS_OFF "Approvals are off: the master lacks the extension approvals."
 
 /* Returns like cli_ask_plugin(). */
 static json_t *

@@ -198,7 +198,7 @@ report_renewal(struct cli_session *s, const char *id, const struct cli_reply *r)
 {
     if (r->status == 405 || cli_reply_has_no_route(r)) {
         cli_error(s, "The leader does not support --expires. Upgrade the masters, and "
-                     "run them without --no-projects.");
+                     "load the extension projects.");
         return CLI_FAILED;
     }
     if (!cli_reply_is_good(r)) {

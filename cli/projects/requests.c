@@ -35,7 +35,8 @@ static char *project_path(const char *id, const char *query)
 
 int cli_project_refuse_off(struct cli_session *s)
 {
-    cli_error(s, "The leading master knows no projects. Start it without --no-projects.");
+    cli_error(s,
+              "The leading master knows no projects. It lacks the extension projects.");
     cli_hint(s, "Until then, name each app, as in 'muster app scale APP 0'.");
     return CLI_FAILED;
 }

@@ -25,8 +25,8 @@ int cli_backups_ask(struct cli_session *s,
     mu_auto_free char *path = mu_xasprintf("/muster/backups%s", rest);
     int status = cli_ask(s, method, path, body, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
-        cli_error(s, "Backups and moves of volumes need a master that runs "
-                     "without --no-backups.");
+        cli_error(s, "Backups and moves of volumes need a master with "
+                     "the extension backups.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);

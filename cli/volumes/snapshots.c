@@ -184,7 +184,7 @@ static const char *why_not_kept(const struct cli_reply *r)
         return "The leading master is older than this CLI.";
     }
     if (r->status == 404) {
-        return "The master has --no-folders.";
+        return "The master lacks the extension folders.";
     }
     return cli_reply_is_good(r) ? "The host's disk is too full for a second copy."
                                 : cli_text(r->json, "message");

@@ -21,7 +21,7 @@ struct plug_stored_answer {
 static int check_open(const struct plug_records *r, struct mu_error *err)
 {
     if (r->calls == NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "the leader has --no-store");
+        return mu_fail(err, MU_E_UNSUPPORTED, "the leader lacks the extension store");
     }
     return r->part != NULL ? 0 : mu_fail(err, MU_E_NOT_LEADER, "this master is stopping");
 }

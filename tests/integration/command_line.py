@@ -573,7 +573,7 @@ def output_is_searched(c, user, task):
     wait(lambda: not greps_of(agent), "grep ends with its client, before its time limit", 25)
 
     restart(agent, "--no-logs")
-    wait(lambda: "--no-logs" in user.error("app", "logs", "web", "--grep=x", code=1), "a host that cannot search is named")
+    wait(lambda: "extension logs" in user.error("app", "logs", "web", "--grep=x", code=1), "a host that cannot search is named")
     # Make the first line three hours old, while the agent notes nothing.
     stdout = next(path for path in cluster.files_below(c.dir / "agent/slaves", "stdout") if path.match(f"{member}/stdout"))
     wait(stdout.read_text, "the first line is in the file")

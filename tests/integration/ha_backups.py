@@ -247,11 +247,11 @@ def rights_and_refusals():
             check(status == wanted and text in json.dumps(answer), f"{who} gets {wanted} for {wish}", status, answer)
         for path in "/muster/backups", "/muster/status", f"{OPERATIONS}/{answer['operations'][0]['id']}":
             check(["/db" in json.dumps(ask(who, "GET", path)) for who in ("dev", "guest")] == [True, False], f"{path} obeys view_apps")
-        check(not has_problem(c, "--no-backups") and c.processes[0].stop() == 0, "the master makes backups, and stops in order")
+        check(not has_problem(c, "makes no backups") and c.processes[0].stop() == 0, "the master makes backups, and stops in order")
         c.processes[0].args.append("--no-backups")
         c.processes[0].start()
         c.wait_ready()
-        wait(lambda: has_problem(c, "--no-backups"), "the status says that nobody makes backups")
+        wait(lambda: has_problem(c, "makes no backups"), "the status says that nobody makes backups")
 
 
 if __name__ == "__main__":

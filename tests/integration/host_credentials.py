@@ -276,7 +276,7 @@ def hosts_change_over_by_themselves():
         s.agent("a2", is_shared=True)
         tasks = s.deploy({"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 16}, "a1")
         s.master("m1", is_shared=True)
-        wait(lambda: "--no-identities" in str(s.get("/muster/status", "advice")), "the status names the master without the plugin", every=0.3)
+        wait(lambda: "extension identities" in str(s.get("/muster/status", "advice")), "the status names the master without the plugin", every=0.3)
         check(s.login("a1") == shared, "no host changes over beside such a master")
 
         s.master("m1")

@@ -109,7 +109,7 @@ def an_existing_group_stops_and_starts():
         r, apps = Repository(c, "shop"), [app("web", "2", instances=2), app("side")]
         apply(r, [app("web", instances=2), app("side")], [job("report", "true")])
         apply(r, apps, [job("report", "true")])
-        r.run("app restart shop", 4, "--no-projects")
+        r.run("app restart shop", 4, "extension projects")
         tasks = {t["id"] for t in c.tasks("shop/web")}
         c.processes[0].args.remove("--no-projects")
         restart_master(c)

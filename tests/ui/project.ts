@@ -311,7 +311,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await restartWith(["--no-projects"]);
     try {
       await openAs(cluster, page, "admin", cluster.password);
-      await card(page, "Releases").getByText("--no-projects").waitFor();
+      await card(page, "Releases").getByText("its leader lacks the extension").waitFor();
       await card(page, "Jobs").waitFor();
       assert.equal(await button(page, "Stop").count(), 0);
       await checkAccess(page, "no-plugin");

@@ -131,7 +131,7 @@ static int put_secrets(struct cli_applying *a, bool is_dry)
         if (json_is_object(value)) {
             cli_error(a->s,
                       "Stored variables need a leader that takes the release in one "
-                      "request. Remove --no-projects from the masters.");
+                      "request. Load the extension projects on the masters.");
             return CLI_FAILED;
         }
         status = is_dry ? CLI_DONE : cli_turn_confirm(&a->turn);

@@ -10,7 +10,7 @@
 #include "rights/viewer.h"
 #include "rights/walls.h"
 
-#define UNABLE_AGENT "the agent has --no-folders, or is older than the masters"
+#define UNABLE_AGENT "the agent lacks the extension folders, or is older than the masters"
 
 enum {
     LOOK_MS = 250,

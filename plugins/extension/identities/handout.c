@@ -29,8 +29,8 @@ static void on_handout_line(void *arg, const json_t *line, bool is_last)
 static void send_secret(struct identities *s, const char *agent_id, const char *secret)
 {
     json_auto_t *body = json_pack("{s:o}", "secret", plug_string(secret));
-    const struct plug_order order = {agent_id, IDN_PATH, body,
-                                     "its agent has --no-identities", SILENCE_MS};
+    const struct plug_order order = {
+        agent_id, IDN_PATH, body, "its agent lacks the extension identities", SILENCE_MS};
     struct idn_handout *h = MU_NEW(struct idn_handout);
     h->s = s;
     h->agent_id = mu_xstrdup(agent_id);

@@ -141,9 +141,10 @@ static void on_member(void *arg, const void *data)
     s->has_doubtful_peer = s->has_doubtful_peer || !p->is_able;
     if (p->refusals >= REFUSALS_MIN) {
         roll->has_unable = true;
-        (void)mu_fail(&s->obstacle, MU_E_UNSUPPORTED,
-                      "the master %.100s:%u lacks --secure_dir, or has --no-identities",
-                      m->hostname, m->port);
+        (void)mu_fail(
+            &s->obstacle, MU_E_UNSUPPORTED,
+            "the master %.100s:%u lacks --secure_dir or the extension identities",
+            m->hostname, m->port);
     }
 }
 

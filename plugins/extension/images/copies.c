@@ -422,7 +422,8 @@ on_have_answer(void *arg, const char *from, const struct mu_http_answer *answer)
     p->is_behind = true;
     if (!p->has_answered) {
         (void)mu_fail(&p->trouble, MU_E_UNAVAILABLE, "%s",
-                      answer->status == 404 ? "it has --no-images" : img_failure(answer));
+                      answer->status == 404 ? "it lacks the extension images"
+                                            : img_failure(answer));
         return;
     }
     p->serial = img_scan(&rest);

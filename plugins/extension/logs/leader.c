@@ -165,9 +165,9 @@ static void call_next_host(struct lg_query *q, struct host_call *c, bool is_late
     json_t *tasks = json_object_get(q->tasks, id);
     q->next_host = json_object_iter_next(q->hosts, q->next_host);
     (void)json_object_set(q->order, "tasks", tasks != NULL ? tasks : json_null());
-    const struct plug_order order = {id, LG_AGENT_PATH, q->order,
-                                     "its agent cannot search: remove --no-logs",
-                                     SILENCE_MS};
+    const struct plug_order order = {
+        id, LG_AGENT_PATH, q->order,
+        "its agent cannot search: it lacks the extension logs", SILENCE_MS};
     plug_channel_close(c->channel);
     *c = (struct host_call){
         q, id, host,

@@ -346,7 +346,7 @@ int driver_start(struct masters *m, struct mu_error *err)
     int status = plug_records_open(&m->records, m->host, &user, m, err);
     if (m->records.calls == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
-                       "the list of masters needs the store: remove --no-store");
+                       "the list of masters needs the extension store");
     }
     if (status == 0) {
         survey_open(m, on_surveyed);

@@ -169,13 +169,13 @@ void mrt_note_warnings(const struct mu_host *host,
             mrt_notes_add(
                 notes, MRT_STORED, apps[i]->id, "backup",
                 "has no effect, so nothing is saved. It needs masters with the extension "
-                "'backups', and without --no-backups and --no-store.");
+                "'backups'.");
         }
         if (plug_has_traffic_rule(apps[i]) && apps[i]->traffic_action != MU_TRAFFIC_OFF &&
             !has_interface(host, PLUG_JUDGE_INTERFACE)) {
             mrt_notes_add(notes, MRT_STORED, apps[i]->id, "release.traffic",
-                          "has no effect, because the extension 'judge' is off. It needs "
-                          "a master without --no-judge.");
+                          "has no effect, because the extension 'judge' is off. Load it "
+                          "on the masters.");
         }
         if (apps[i]->exposed_count > 0 && !has_services(core)) {
             mrt_notes_add(
@@ -185,8 +185,7 @@ void mrt_note_warnings(const struct mu_host *host,
                    !has_interface(host, PLUG_HTTPS_INTERFACE)) {
             mrt_notes_add(notes, MRT_STORED, apps[i]->id, "expose",
                           "asks for HTTPS, but this cluster orders no certificates. That "
-                          "needs masters with the extension 'certificates', and without "
-                          "--no-certificates.");
+                          "needs masters with the extension 'certificates'.");
         }
     }
 }

@@ -839,7 +839,7 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
                                                       &instance) == NULL)) {
             problem(s, ABOUT("backups"),
                     "apps have the field 'backup', but the leader makes no backups: "
-                    "start it without --no-backups and --no-store");
+                    "load the extensions backups and store");
         }
         s->deployments = (uint32_t)s->cluster->deployments.count;
     }

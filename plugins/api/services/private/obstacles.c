@@ -198,7 +198,7 @@ static void put_reason(const struct prl_network *n,
         (void)mu_buf_printf(
             text, ": %s",
             n->store_error != NULL ? n->store_error
-            : n->store == NULL     ? "it runs with --no-store. Remove that flag"
+            : n->store == NULL     ? "it lacks the extension store"
                                : "its store is not loaded, and 'muster status' says why");
     }
 }

@@ -718,7 +718,7 @@ static void send_step(struct bk_operation *o, enum bk_action action)
         .agent_id = plug_get_text(r, is_target ? OPERATION.target : OPERATION.source),
         .path = "/muster/volume-steps",
         .body = order,
-        .unsupported = "the agent cannot copy volumes: remove --no-backups",
+        .unsupported = "the agent cannot copy volumes: it lacks the extension backups",
         .silence_ms = 60000};
     o->channel = plug_channel_open(o->env->host, o->env->core, &request, on_step_line, o);
     if (o->channel == NULL) {

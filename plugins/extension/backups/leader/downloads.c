@@ -82,7 +82,7 @@ static void send_download_step(struct bk_download *d, json_t *order)
         .agent_id = d->agent_id,
         .path = "/muster/volume-steps",
         .body = order,
-        .unsupported = "the agent cannot read backups: remove --no-backups",
+        .unsupported = "the agent cannot read backups: it lacks the extension backups",
         .silence_ms = 60000};
     plug_channel_close(d->channel);
     d->channel =

@@ -8,7 +8,7 @@
 #include "address.h"
 #include "base/map.h"
 
-#define FLO_LACKS_PLUGIN "its agent has --no-floating"
+#define FLO_LACKS_PLUGIN "its agent lacks the extension floating"
 
 /* An agent that routes traffic. `hosts` below is a map from agents' ids to these. */
 struct flo_host {

@@ -69,7 +69,7 @@ export function StatsCard({ of }: { of: Subject }) {
   const since = data && fromFirstData(data).from_ms;
   const shorter = RANGES.find(([, , other]) => other < hours && since !== undefined && Date.now() - since <= other * 3_600_000);
   const finer = useAnswer<Stats>(shorter ? statsUrl(of, shorter[2] * 3_600_000) : null).data;
-  if (error?.status === 404) return <p className="hint">There are no graphs, because the leading master runs with <code>--no-history</code>.</p>;
+  if (error?.status === 404) return <p className="hint">There are no graphs, because the leading master lacks the extension <code>history</code>.</p>;
   return (
     <section className="card pad stats">
       <div className="over">

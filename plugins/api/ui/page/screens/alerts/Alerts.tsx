@@ -48,7 +48,7 @@ export function AlertsCard({ group }: { group?: string }) {
   const { dialog, open, close } = useDialog();
   const title = group === undefined ? "Receivers and active alerts" : "Alerts";
   if (data === undefined) {
-    return error === undefined ? null : <Card title={title}><p className="muted">{error.status === 404 ? "Alerts are not enabled. The masters run with --no-alerts." : error.message}</p></Card>;
+    return error === undefined ? null : <Card title={title}><p className="muted">{error.status === 404 ? "Alerts are not enabled. The masters lack the extension alerts." : error.message}</p></Card>;
   }
   const isOwn = ({ app = "" }: { app?: string }) => group === undefined || isWithin(app, group);
   const receivers = data.receivers.filter(({ kind, apps }) => group === undefined || (kind !== "heartbeat" && (apps || "/").split(",").some((id) => isWithin(id, group) || isWithin(group, id))));

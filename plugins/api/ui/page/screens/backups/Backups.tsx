@@ -85,7 +85,7 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
   useBrisk(data?.operations.some(isRunning) ?? false);
   const owners = new Set(volumes.flatMap((v) => (v.app !== undefined && ["used", "waiting", "held", "idle"].includes(v.state) && !isPin(v) ? [v.app] : [])));
   if (data === undefined) {
-    return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "Backups are not enabled. The masters run with --no-backups." : error.message}</p>;
+    return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "Backups are not enabled. The masters lack the extension backups." : error.message}</p>;
   }
   const unsaved = [...owners].filter((app) => !data.instances.some((one) => one.app === app));
   const unsavedName = (app: string) => {

@@ -110,7 +110,7 @@ export function Project({ id }: { id: string }) {
   const common = { id, project, mayChange };
   const releases = project ? <Releases project={project} onOrder={onOrder} /> : (
     <Card title="Releases">
-      <p className="muted">{error?.status === 404 ? <>This cluster cannot roll back, stop or start a whole project, because its leader runs with <code>--no-projects</code>.</> : error?.message} Each service has its own versions.</p>
+      <p className="muted">{error?.status === 404 ? <>This cluster cannot roll back, stop or start a whole project, because its leader lacks the extension <code>projects</code>.</> : error?.message} Each service has its own versions.</p>
     </Card>
   );
   const screens = new Map<string, ReactNode>([
