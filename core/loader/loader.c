@@ -488,8 +488,8 @@ bool loader_is_locked(const struct mu_plugin *p)
 
 const struct mu_interface *loader_interfaces(const struct mu_plugin *p)
 {
-    static const struct mu_interface none;
-    return p->interfaces != NULL ? p->interfaces : &none;
+    static const struct mu_interface none[] = {{NULL, NULL}};
+    return p->interfaces != NULL ? p->interfaces : none;
 }
 
 bool loader_offers(const struct mu_plugin *p, const char *interface)
@@ -503,8 +503,8 @@ bool loader_offers(const struct mu_plugin *p, const char *interface)
 
 const struct mu_need *loader_needs(const struct mu_plugin *p)
 {
-    static const struct mu_need none;
-    return MU_HAS(struct mu_plugin, p, needs) && p->needs != NULL ? p->needs : &none;
+    static const struct mu_need none[] = {{NULL, 0}};
+    return MU_HAS(struct mu_plugin, p, needs) && p->needs != NULL ? p->needs : none;
 }
 
 /* The first need of p that no candidate without a lack offers, or NULL. */
