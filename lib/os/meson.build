@@ -10,7 +10,7 @@ foreach folder, names : {
     'definitions': ['changes/codec_hiding', 'changes/codec_service_summary', 'changes/hiding', 'json/fault', 'json/number_texts'],
     'domain': ['ids', 'reservation', 'resource_value', 'resources', 'role', 'texts'],
     'join': ['as_owner', 'authority', 'header_limit', 'join_tokens', 'one_port', 'roster', 'roster_dir', 'secrets_key', 'secure_dir'],
-    'kit': ['files', 'http_wire', 'program_call', 'tree'],
+    'kit': ['close', 'files', 'http_wire', 'program_call', 'tree'],
     'peers': ['older/words', 'tunnel'],
     'rights': ['settings'],
     'system': ['clock', 'curl_library', 'file', 'floating_mark', 'host_address', 'programs', 'socket_owner', 'tcp_peer'],
