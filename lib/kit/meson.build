@@ -2,6 +2,7 @@ kit_libc_sources = files('close.c', 'files.c', 'tree.c')
 kit_sources = kit_libc_sources + files(
     'codec_channel.c',
     'codec_routes.c',
+    'earlier_runs.c',
     'hops.c',
     'http_wire.c',
     'jobs.c',

@@ -1,2 +1,2 @@
-plugin_list += {'extension_volume_program': {'sources': files('codec.c', 'earlier_runs.c', 'plugin.c'), 'always': true,
+plugin_list += {'extension_volume_program': {'sources': files('codec.c', 'plugin.c'), 'always': true,
     'deps': [dep_kit]}}

@@ -8,8 +8,8 @@
 #include <muster/volumes.h>
 
 #include "codec.h"
-#include "earlier_runs.h"
 #include "kit/alloc.h"
+#include "kit/earlier_runs.h"
 #include "kit/list.h"
 #include "kit/program_run.h"
 
@@ -204,7 +204,7 @@ static int program_start(void *instance, struct mu_error *err)
 {
     struct program *p = instance;
     (void)err;
-    p->earlier = earlier_runs_open(p->host, p->host->work_dir(p->host), p->limit_ms);
+    p->earlier = earlier_runs_open(p->host, "meta/volume-program", p->limit_ms);
     return 0;
 }
 
@@ -216,7 +216,8 @@ static void on_left(void *arg)
     }
 }
 
-/* Running programs are not killed: see earlier_runs.h. */
+/* Running programs are not killed, because that would leave their volumes in an unknown
+ * state. The next agent waits for them. */
 static void program_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct program *p = instance;

@@ -74,8 +74,7 @@ void earlier_runs_begin(const struct earlier_runs *e, int pid)
     int len = snprintf(text, sizeof(text), "%" PRIu64, start_of(pid));
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0 || write(fd, text, (size_t)len) != len) {
-        e->host->log(e->host, MU_WARN,
-                     "a run of the volume program could not be recorded",
+        e->host->log(e->host, MU_WARN, "a run of a program could not be recorded",
                      "file=%s error=%s", path, mu_strerror(-errno));
     }
     plug_close(fd);
@@ -93,7 +92,7 @@ int earlier_runs_find(struct earlier_runs *e)
         const struct run *r = &e->left[0];
         if (start_of(r->pid) == r->start) {
             int64_t age_ms = e->host->wall_ms(e->host) - r->wall_ms;
-            if (age_ms > (int64_t)e->limit_ms) {
+            if (e->limit_ms == 0 || age_ms > (int64_t)e->limit_ms) {
                 (void)kill(-r->pid, SIGKILL);
             }
             return r->pid;
@@ -122,24 +121,24 @@ static void take(struct earlier_runs *e, const char *name)
 }
 
 struct earlier_runs *
-earlier_runs_open(const struct mu_host *host, const char *work_dir, uint64_t limit_ms)
+earlier_runs_open(const struct mu_host *host, const char *dir, uint64_t limit_ms)
 {
     struct earlier_runs *e = MU_NEW(struct earlier_runs);
     e->host = host;
     e->limit_ms = limit_ms;
-    e->dir = mu_xasprintf("%s/meta/volume-program", work_dir);
+    e->dir = mu_xasprintf("%s/%s", host->work_dir(host), dir);
     if (mkdir(e->dir, 0700) < 0 && errno != EEXIST) {
-        host->log(host, MU_WARN, "runs of the volume program cannot be recorded",
+        host->log(host, MU_WARN, "runs of a program cannot be recorded",
                   "dir=%s error=%s", e->dir, mu_strerror(-errno));
     }
-    DIR *dir = opendir(e->dir);
+    DIR *list = opendir(e->dir);
     const struct dirent *entry;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads dir */
-    while (dir != NULL && (entry = readdir(dir)) != NULL) {
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads list */
+    while (list != NULL && (entry = readdir(list)) != NULL) {
         take(e, entry->d_name);
     }
-    if (dir != NULL) {
-        (void)closedir(dir); /* nothing was written */
+    if (list != NULL) {
+        (void)closedir(list); /* nothing was written */
     }
     return e;
 }
