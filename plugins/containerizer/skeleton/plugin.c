@@ -36,9 +36,9 @@ struct box {
     /* All processes of the container inherit the other end of this pipe. So the pipe
      * hangs up when the last of them has ended. */
     int alive_fd;
-    bool was_killed;
-    struct mu_error failure;    /* of the launch; code 0: none */
-    mu_launched_cb launched_cb; /* NULL: the launch is answered */
+    bool was_killed, is_stopping; /* it has got any signal; it has got SIGTERM */
+    struct mu_error failure;      /* of the launch; code 0: none */
+    mu_launched_cb launched_cb;   /* NULL: the launch is answered */
     void *arg;
 };
 
@@ -94,7 +94,7 @@ static bool has_ended(const struct box *b)
         return false;
     }
     /* After SIGTERM, the shell's children may take their time until destroy. */
-    if (!b->was_killed) {
+    if (!b->is_stopping) {
         (void)kill(-b->pid, SIGKILL);
     }
     return poll(&alive, 1, 0) == 1;
@@ -269,6 +269,7 @@ static int box_kill(void *instance,
         return mu_fail(err, -ESRCH, "the container '%s' does not run", id->s);
     }
     b->was_killed = true;
+    b->is_stopping |= signal_number == SIGTERM;
     return 0;
 }
 
