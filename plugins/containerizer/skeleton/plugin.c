@@ -225,7 +225,7 @@ static int start_shell(struct box *b, const struct mu_container_spec *spec)
         (void)close(alive[0]);
     }
     (void)close(alive[1]); /* nothing was written */
-    for (size_t i = 0; env[i] != NULL; i++) {
+    for (size_t i = 0; i <= spec->env->count; i++) {
         free(env[i]);
     }
     free(env);
