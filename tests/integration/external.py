@@ -82,6 +82,30 @@ def other_words_still_give_a_run_and_a_pod_their_exit_status():
             wait(lambda: not paths(c.dir, "agent/external/*"), "no container is left")
 
 
+def the_next_agent_cancels_the_launch_of_a_killed_one():
+    with tempfile.TemporaryDirectory() as folder:
+        program, calls = pathlib.Path(folder, "program"), pathlib.Path(folder, "calls")
+        # Only the first launch hangs. It holds a lock, so each later command can note whether it still runs.
+        program.write_text(f"""#!/bin/sh
+exec 3>{folder}/lock
+if [ "$1" = launch ] && [ ! -e {calls} ]; then
+    read -r _; flock 3; touch {calls}
+    while [ -e {program} ]; do sleep 0.1 3>&-; done
+fi
+[ ! -e {calls} ] || echo "$1" "$(flock -sn 3 && echo alone)" >>{calls}
+exec {PROGRAM} "$@" 3>&-
+""")
+        program.chmod(0o755)
+        with Cluster(docker="", two_processes=True, agent_flags=[FLAGS[0], f"--containerizer_path={program}", FLAGS[2]]) as c:
+            c.accepted("POST", "/v2/apps", {"id": "/slow", "cmd": f"while [ -e {program} ]; do sleep 0.1; done", "cpus": 0.1, "mem": 32})
+            wait(calls.exists, "the launch runs")
+            c.processes[1].kill()
+            c.processes[1].start()
+            c.wait_running("slow", 1)
+            seen = calls.read_text().splitlines()[:4]
+            check(seen == ["recover alone", "containers alone", "destroy alone", "launch alone"], "the launch is killed and its container destroyed", seen)
+
+
 def a_launch_that_the_program_refuses_is_reported():
     with Cluster(docker="", flags=FLAGS) as c:
         c.accepted("POST", "/v2/apps", {"id": "/image", "cmd": "true", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}}})
@@ -90,4 +114,4 @@ def a_launch_that_the_program_refuses_is_reported():
 
 
 main(an_app_runs_and_outlives_its_agent, a_tasks_variables_do_not_affect_the_containerizer_program, a_failed_task_is_reported_with_its_exit_status,
-     other_words_still_give_a_run_and_a_pod_their_exit_status, a_launch_that_the_program_refuses_is_reported)
+     other_words_still_give_a_run_and_a_pod_their_exit_status, the_next_agent_cancels_the_launch_of_a_killed_one, a_launch_that_the_program_refuses_is_reported)

@@ -69,7 +69,8 @@ def an_external_containerizer_gets_resolved_paths():
     with tempfile.TemporaryDirectory() as folder:
         program = pathlib.Path(folder, "containerizer")
         real = pathlib.Path(__file__).resolve().parents[2] / "docs/examples/external-containerizer"
-        program.write_text(f'#!/bin/sh\nif [ "$1" = launch ]; then tee {folder}/launch | {real} "$@"; else exec {real} "$@"; fi\n')
+        # The sample script cannot mount /db, because the host has no such directory.
+        program.write_text(f'#!/bin/sh\nunset MUSTER_VOLUME_SOURCE_0\nif [ "$1" = launch ]; then tee {folder}/launch | {real} "$@"; else exec {real} "$@"; fi\n')
         program.chmod(0o755)
         with Cluster(docker="", two_processes=True, agent_flags=["--containerizers=external", f"--containerizer_path={program}", "--external_format=json"]) as c:
             create(c, "db", "true", {"type": "MESOS"}, mount("/db", "data/sub"), DATA)
