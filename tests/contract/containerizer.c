@@ -45,6 +45,84 @@ static void can_run_refuses_an_impossible_task_with_a_reason(void **state)
     assert_true(err.text[0] != '\0');
 }
 
+/* Returns false if the plugin refuses the task, in can_run or in launch. */
+static bool runs_to_its_end(struct run *r)
+{
+    struct mu_error err = {0};
+    const struct mu_container_spec spec = run_spec(r);
+    int rc = r->w->ops->can_run(kit.instance, &spec, &err);
+    require(rc >= 0 || err.text[0] != '\0', "can_run has given no reason.");
+    if (rc <= 0 || run_try_launch(r) < 0) {
+        return false;
+    }
+    kit_await(&kit, &r->launched, "the callback of launch");
+    if (r->launch_status == 0) {
+        run_wait_exit(r);
+    }
+    return r->launch_status == 0;
+}
+
+static void task_with_arguments_is_refused_or_gets_them_as_they_are(void **state)
+{
+    static const char *const args[] = {
+        "/bin/sh", "-c", "printf '<%s>' \"$@\"", "sh", "a b", "", "$HOME", "'\"*"};
+    struct run *r = run_new(*state);
+    factory->fill(r->task, args[0]);
+    r->task->command.shell = false;
+    for (size_t i = r->task->container.image != NULL; i < MU_COUNT_OF(args); i++) {
+        mu_strings_add(&r->task->command.args, args[i]);
+    }
+    if (runs_to_its_end(r)) {
+        run_assert_file(r, "stdout", "<a b><><$HOME><'\"*>");
+    }
+}
+
+static void task_with_a_user_is_refused_or_runs_as_that_user(void **state)
+{
+    struct run *r = run_new(*state);
+    if (geteuid() != 0) {
+        skip(); /* the test with random users names this gap */
+    }
+    factory->fill(r->task, "echo $(id -u) $(id -G)");
+    factory->set_nobody(r->task);
+    assert_int_equal(chmod(kit.host->work_dir(kit.host), 0755), 0);
+    assert_int_equal(chown(r->sandbox, 65534, 65534), 0);
+    if (runs_to_its_end(r)) {
+        run_assert_file(r, "stdout", "65534 65534\n");
+    }
+}
+
+static void task_with_a_volume_is_refused_or_writes_to_it(void **state)
+{
+    struct run *r = run_new(*state);
+    mu_auto_free char *dir = mu_xasprintf("%s/on-host", r->sandbox);
+    assert_int_equal(mkdir(dir, 0755), 0);
+    factory->fill(r->task, "mkdir -p data; echo kept >data/file");
+    bool has_image = r->task->container.image != NULL;
+    if (has_image) {
+        mu_text_set(&r->task->command.value, "echo kept >/data/file");
+    } else {
+        r->task->container.type = MU_CONTAINER_MESOS;
+    }
+    (void)mu_volumes_add(&r->task->container.volumes, has_image ? "/data" : "data", dir,
+                         false);
+    if (runs_to_its_end(r)) {
+        run_assert_file(r, "on-host/file", "kept\n");
+    }
+}
+
+static void task_that_cannot_run_anywhere_is_refused(void **state)
+{
+    /* No runtime asks a registry for an image with such a name. */
+    struct run *r = run_new(*state);
+    factory->fill(r->task, "true");
+    r->task->container.type = MU_CONTAINER_DOCKER;
+    mu_text_set(&r->task->container.image, "Not An Image");
+    require(!runs_to_its_end(r), "A task has run, although its image does not exist.");
+    r = run_new(*state);
+    require(!runs_to_its_end(r), "A task has run without a command and an image.");
+}
+
 static void exit_of_a_command_is_reported_with_its_status(void **state)
 {
     struct run *good = run_launch(*state, "exit 0");
@@ -63,6 +141,21 @@ static void output_is_in_the_sandbox_files_when_the_exit_is_reported(void **stat
     run_wait_exit(r);
     run_assert_file(r, "stdout", "out\nno line end");
     run_assert_file(r, "stderr", "err\n");
+}
+
+static void output_is_appended_to_the_files(void **state)
+{
+    struct run *r = run_new(*state);
+    factory->fill(r->task, "echo out; echo err >&2");
+    for (int i = 0; i < 2; i++) {
+        mu_auto_free char *path =
+            mu_xasprintf("%s/std%s", r->sandbox, i == 0 ? "out" : "err");
+        FILE *f = fopen(path, "w");
+        assert_true(f != NULL && fputs("earlier\n", f) >= 0 && fclose(f) == 0);
+    }
+    assert_true(runs_to_its_end(r));
+    run_assert_file(r, "stdout", "earlier\nout\n");
+    run_assert_file(r, "stderr", "earlier\nerr\n");
 }
 
 static void much_output_arrives_whole_and_in_order(void **state)
@@ -337,34 +430,48 @@ static void container_unknown_to_the_agent_is_destroyed_after_a_restart(void **s
     struct run *r = run_launch(w, "sleep 1000");
     world_restart(w);
     world_recover(w, NULL, 0, false);
-    for (unsigned i = 0; i < kit.limit_ms / 25 && factory->is_left(&r->id); i++) {
-        kit_sleep(&kit, 25);
-    }
-    assert_false(factory->is_left(&r->id));
+    run_wait_nothing_left(r);
     r->destroyed = true;
 }
 
-static void recover_reports_a_container_that_never_started_without_an_exit(void **state)
+static void recover_tells_vanished_containers_from_those_that_never_started(void **state)
 {
     struct world *w = *state;
-    struct run *r = run_new(w);
-    factory->fill(r->task, "true");
+    struct run *runs[5];
+    for (size_t i = 0; i < MU_COUNT_OF(runs); i++) {
+        runs[i] = run_new(w);
+        factory->fill(runs[i]->task, "true");
+        runs[i]->was_interrupted = i == 1 || i == 2;
+    }
     world_restart(w);
-    world_recover(w, &r, 1, false);
-    assert_false(r->recovered_running);
-    assert_false(r->recovered_how);
+    world_recover(w, runs, MU_COUNT_OF(runs), true);
+    for (size_t i = 0; i < MU_COUNT_OF(runs); i++) {
+        const struct run *r = runs[i];
+        assert_false(r->recovered_running);
+        assert_int_equal(r->recovered_how, !r->was_interrupted);
+        assert_false(r->how.has_status);
+    }
 }
 
-static void container_that_vanished_is_reported_as_lost(void **state)
+static void stop_answers_pending_launches_and_destroys(void **state)
 {
     struct world *w = *state;
-    struct run *r = run_new(w);
-    factory->fill(r->task, "true");
+    struct run *running = run_launch(w, "sleep 1000");
+    struct run *ending = run_launch(w, "sleep 1000");
+    struct run *starting = run_begin(w, "sleep 1000");
+    struct run *unknown = run_new(w);
+    run_ask_destroy(ending);
+    run_ask_destroy(unknown);
     world_restart(w);
-    world_recover(w, &r, 1, true);
-    assert_false(r->recovered_running);
-    assert_true(r->recovered_how);
-    assert_false(r->how.has_status);
+    require(starting->launched, "launch has got no callback.");
+    require(ending->destroyed && unknown->destroyed, "destroy has got no callback.");
+    require_rule(!running->exited, "A container keeps running when the agent stops.",
+                 "stop has caused the event exited.");
+    world_recover(w, NULL, 0, false);
+    for (struct run *r = running; r <= starting; r++) {
+        r->recovered = true; /* its remains may need a moment */
+        run_destroy(r);
+    }
 }
 
 static void destroy_completes_for_a_container_that_recover_reports_as_lost(void **state)
@@ -379,6 +486,7 @@ static void destroy_completes_for_a_container_that_recover_reports_as_lost(void 
     assert_int_equal(r->destroy_status, 0);
 }
 
+#define RULE_HONOUR "A plugin may refuse a task, but must not ignore a part of it."
 #define TEST(name, rule) TEST_WITH(name, rule, world_setup, world_teardown)
 
 void containerizer_suite(void)
@@ -390,11 +498,17 @@ void containerizer_suite(void)
         TEST(can_run_refuses_an_impossible_task_with_a_reason,
              "can_run refuses a container of the plugin's kind that cannot run, with a "
              "reason in err."),
+        TEST(task_with_arguments_is_refused_or_gets_them_as_they_are, RULE_HONOUR),
+        TEST(task_with_a_user_is_refused_or_runs_as_that_user, RULE_HONOUR),
+        TEST(task_with_a_volume_is_refused_or_writes_to_it, RULE_HONOUR),
+        TEST(task_that_cannot_run_anywhere_is_refused, RULE_HONOUR),
         TEST(exit_of_a_command_is_reported_with_its_status,
              "The event exited has the command's wait status, as waitpid gives it."),
         TEST(output_is_in_the_sandbox_files_when_the_exit_is_reported,
              "The container's output, and nothing else, is in the files stdout and "
              "stderr of the sandbox before the event exited."),
+        TEST(output_is_appended_to_the_files,
+             "The files stdout and stderr keep what they had before the launch."),
         TEST(much_output_arrives_whole_and_in_order,
              "The files stdout and stderr get all output, in order."),
         TEST(environment_reaches_the_command,
@@ -446,12 +560,12 @@ void containerizer_suite(void)
         TEST(container_unknown_to_the_agent_is_destroyed_after_a_restart,
              "recover destroys all containers with this agent's label that are not in "
              "its list."),
-        TEST(recover_reports_a_container_that_never_started_without_an_exit,
-             "recover reports a container whose launch never began as not running, and "
-             "without an exit."),
-        TEST(container_that_vanished_is_reported_as_lost,
-             "recover reports a launched container that is gone with an exit that has no "
-             "status."),
+        TEST(recover_tells_vanished_containers_from_those_that_never_started,
+             "recover reports each known container that is gone. If it was launched, its "
+             "exit has no status. Otherwise it has no exit."),
+        TEST(stop_answers_pending_launches_and_destroys,
+             "After stop, the plugin has no callback left, so it answers pending calls "
+             "first."),
         TEST(destroy_completes_for_a_container_that_recover_reports_as_lost,
              "The agent may call destroy inside the callback on_each of recover."),
     };

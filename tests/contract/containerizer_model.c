@@ -24,11 +24,20 @@
 #include "contract/sequences.h"
 #include "contract/suites.h"
 
-enum { STEPS = 14, RUNNING_MAX = 3, VOLUMES = 2, NOBODY = 65534, VALUE_MAX = 5000 };
+enum { STEPS = 14, RUNNING_MAX = 4, VOLUMES = 2, NOBODY = 65534, VALUE_MAX = 20000 };
+enum { BOXES_MAX = 2 * STEPS }; /* a step launches at most two containers */
 /* Each test adds one of these, so that a plugin's author can accept its lack alone. */
 enum feature { PLAIN, VOLUMES_TOO, USERS_TOO, KILLS_TOO };
-enum box_state { LAUNCHING, RUNNING, GONE };
+enum box_state {
+    RUNNING,
+    UNSURE,    /* the process has died during its launch or its destroy */
+    EXITING,   /* while no process had the plugin */
+    FORGOTTEN, /* recover does not get it */
+    GONE,
+};
 enum mount { NO_MOUNT, READ_ONLY, WRITABLE };
+
+enum { SIGNALLED = 128 };
 
 #define AGENTS_VARIABLE "MUSTER_CONTRACT_SECRET"
 
@@ -38,14 +47,15 @@ struct box {
     struct mu_container_id id;
     uint64_t seed;
     enum mount mounts[VOLUMES];
-    int exit_code;
+    int exit_code; /* above SIGNALLED: the command sends itself a signal */
+    bool was_signalled;
     size_t pings;
     char output[2 * VALUE_MAX];
 };
 
 static struct model {
     enum feature feature;
-    struct box boxes[STEPS + 1];
+    struct box boxes[BOXES_MAX];
     size_t box_count, next_step, pings;
 } * m;
 static struct world *w;
@@ -80,9 +90,10 @@ static char *volume_dir(size_t volume)
 
 /* ---- the containers ---- */
 
-static void add_variable(struct mu_prng *dice, struct run *r, struct mu_buf *seen)
+/* The probe prints VALUE, and the last of many other variables. */
+static void add_variables(struct mu_prng *dice, struct run *r, struct mu_buf *seen)
 {
-    static const char *const pieces[] = {"a",  " ",  "=",  "$HOME", "'",
+    static const char *const pieces[] = {"a",  " ",  "=",  "$HOME", "'",       "%s",
                                          "\"", "\\", "\n", "*",     "\xc3\xa4"};
     static const size_t lengths[] = {0, 5, 40, VALUE_MAX - 10};
     MU_AUTO_BUF(value, VALUE_MAX);
@@ -90,8 +101,51 @@ static void add_variable(struct mu_prng *dice, struct run *r, struct mu_buf *see
          value.len < len;) {
         mu_buf_puts(&value, pieces[mu_prng_below(dice, MU_COUNT_OF(pieces))]);
     }
-    mu_pairs_add(&r->env, "VALUE", mu_buf_str(&value));
-    mu_buf_printf(seen, "<%s> unset\n", mu_buf_str(&value));
+    bool has_value = mu_prng_below(dice, 5) > 0;
+    if (has_value) {
+        mu_pairs_add(&r->env, "VALUE", mu_buf_str(&value));
+    }
+    for (size_t i = mu_prng_below(dice, 4) == 0 ? 300 : 2; i > 0; i--) {
+        mu_auto_free char *name = mu_xasprintf("VALUE_%zu", i);
+        mu_pairs_add(&r->env, name, name);
+    }
+    /* Programs and runtimes have their own values for some names. */
+    mu_pairs_add(&r->env, "HOME", "/home/task");
+    mu_pairs_add(&r->env, "value", "last");
+    mu_buf_printf(seen, "<%s> VALUE_1 /home/task last unset\n",
+                  has_value ? mu_buf_str(&value) : "unset");
+}
+
+static int choose_exit_code(struct mu_prng *dice)
+{
+    static const int codes[] = {0, 1, 125, 126, 127, SIGNALLED, SIGNALLED + SIGKILL};
+    return mu_prng_below(dice, 4) == 0 ? (int)mu_prng_below(dice, SIGNALLED)
+                                       : codes[mu_prng_below(dice, MU_COUNT_OF(codes))];
+}
+
+/* The probe also shows what a container must not inherit from the agent: its directory,
+ * its stdin, and the signals that it ignores. */
+static char *
+write_probe(const struct box *b, bool has_image, bool shows_user, const char *on_ping)
+{
+    MU_AUTO_BUF(text, 2 * VALUE_MAX);
+    mu_buf_printf(&text, "%s", has_image ? "cd \"$MESOS_SANDBOX\"; " : "");
+    mu_buf_puts(
+        &text,
+        "trap 'echo HUP' HUP; trap 'echo USR1' USR1; trap 'echo USR2' USR2; "
+        "[ . -ef \"$MESOS_SANDBOX\" ] || echo the directory is not the sandbox; cat; "
+        "sh -c 'kill -PIPE $$; echo SIGPIPE is ignored'; "
+        /* A process in the background must end with the command. */
+        "(trap '' HUP USR1 USR2; exec sleep 1000) & "
+        "printf '<%s> %s\\n' \"${VALUE-unset}\" "
+        "\"$VALUE_1 $HOME $value ${" AGENTS_VARIABLE "-unset}\"; ");
+    mu_buf_printf(&text,
+                  "%swhile [ -e run ]; do if [ -e ping ]; then rm ping; %secho pong; fi; "
+                  "sleep 0.02; done; %*s%sexit %d",
+                  shows_user ? "echo $(id -u) $(id -G); " : "", on_ping,
+                  b->seed % 4 == 0 ? VALUE_MAX : 0, "",
+                  b->exit_code > SIGNALLED ? "kill -KILL $$; " : "", b->exit_code);
+    return mu_buf_take(&text);
 }
 
 /* Make the run of a box. It depends only on the seed, so a new process gets the same. */
@@ -103,8 +157,8 @@ static struct run *describe(struct box *b)
     mu_prng_seed(&dice, b->seed);
     struct run *r = run_new_as(w, b->id.s[0] != '\0' ? &b->id : NULL);
     b->id = r->id;
-    b->exit_code = (int)mu_prng_below(&dice, 100);
-    add_variable(&dice, r, &seen);
+    b->exit_code = choose_exit_code(&dice);
+    add_variables(&dice, r, &seen);
     factory->fill(r->task, "");
     /* Without an image, a volume's place is in the sandbox. */
     bool has_image = r->task->container.image != NULL;
@@ -127,12 +181,7 @@ static struct run *describe(struct box *b)
         mu_buf_printf(&seen, "%d %d\n", NOBODY, NOBODY);
     }
     free(r->task->command.value);
-    r->task->command.value = mu_xasprintf(
-        "cd \"$MESOS_SANDBOX\"; trap 'echo HUP' HUP; trap 'echo USR1' USR1; "
-        "printf '<%%s> %%s\\n' \"${VALUE-unset}\" \"${" AGENTS_VARIABLE "-unset}\"; %s"
-        "while [ -e run ]; do if [ -e ping ]; then rm ping; %secho pong; fi; sleep 0.02; "
-        "done; exit %d",
-        is_nobody ? "echo $(id -u) $(id -G); " : "", mu_buf_str(&on_ping), b->exit_code);
+    r->task->command.value = write_probe(b, has_image, is_nobody, mu_buf_str(&on_ping));
     if (b->output[0] == '\0') {
         expect_output(b, "%s", mu_buf_str(&seen));
     }
@@ -231,22 +280,73 @@ static void report_refusal(const struct run *r, const char *reason)
     fail_msg("The launch of %s has failed: %s.", r->task->id.s, reason);
 }
 
-static void step_launch(struct mu_prng *dice)
+static void launch(struct mu_prng *dice, size_t count)
 {
+    struct box *first = &m->boxes[m->box_count];
+    for (size_t i = 0; i < count; i++) {
+        struct run *r = run_of(add_box(dice));
+        struct mu_error err = {.text = "can_run has returned 0"};
+        const struct mu_container_spec spec = run_spec(r);
+        if (w->ops->can_run(kit.instance, &spec, &err) != 1) {
+            report_refusal(r, err.text);
+        }
+        run_ask_launch(r);
+    }
+    for (const struct box *b = first; b < first + count; b++) {
+        const struct run *r = run_of(b);
+        kit_await(&kit, &r->launched, "the callback of launch");
+        if (r->launch_status != 0) {
+            report_refusal(r, r->text);
+        }
+        await_output(b);
+        require(r->pid == 0 ||
+                    (r->pid > 1 && (kill((pid_t)r->pid, 0) == 0 || errno == EPERM)),
+                "launch has reported the pid %jd, which is no process of the container.",
+                (intmax_t)r->pid);
+    }
+}
+
+static void on_launched_again(void *is_done,
+                              int status,
+                              const char *text,
+                              const struct mu_container_status *container)
+{
+    (void)container;
+    trace("launch -> %s", status_text(status, text));
+    kit_set_flag(is_done);
+}
+
+/* The agent may repeat every call. The plugin may refuse this one, but a second probe
+ * would show in the output. */
+static void step_launch_again(struct mu_prng *dice, struct box *b)
+{
+    (void)dice;
+    const struct mu_container_spec spec = run_spec(run_of(b));
+    struct mu_error err;
+    bool is_done = false;
+    trace("%s: launch, a second time", run_of(b)->task->id.s);
+    if (w->ops->launch(kit.instance, &spec, on_launched_again, &is_done, &err) >= 0) {
+        kit_await(&kit, &is_done, "the callback of launch");
+    }
+}
+
+/* The container never runs, so the calls for it must not reach another process. */
+static void step_fail_launch(struct mu_prng *dice, struct box *bystander)
+{
+    (void)bystander;
     struct box *b = add_box(dice);
     struct run *r = run_of(b);
-    struct mu_error err = {.text = "can_run has returned 0"};
-    const struct mu_container_spec spec = run_spec(r);
-    if (w->ops->can_run(kit.instance, &spec, &err) != 1) {
-        report_refusal(r, err.text);
+    b->state = GONE;
+    mu_text_set(&r->task->command.value, NULL);
+    mu_text_set(&r->task->container.image, NULL);
+    factory->fill_failing(r->task);
+    if (run_try_launch(r) >= 0) {
+        (void)world_terminate(w, &r->id);
+        if (mu_prng_below(dice, 2) == 0) {
+            kit_await(&kit, &r->launched, "the callback of launch");
+        }
     }
-    run_ask_launch(r);
-    kit_await(&kit, &r->launched, "the callback of launch");
-    if (r->launch_status != 0) {
-        report_refusal(r, r->text);
-    }
-    b->state = RUNNING;
-    await_output(b);
+    run_destroy(r);
 }
 
 static void send_signal(struct box *b, int number, const char *name)
@@ -256,6 +356,7 @@ static void send_signal(struct box *b, int number, const char *name)
     trace("%s: kill(SIG%s) returns %s", run_of(b)->task->id.s, name,
           status_text(rc, err.text));
     require(rc == 0 || (rc == MU_E_UNSUPPORTED && number != SIGKILL), "kill has failed.");
+    b->was_signalled |= rc == 0;
     if (rc == 0 && number != SIGKILL) {
         expect_output(b, "%s\n", name);
         await_output(b);
@@ -264,25 +365,72 @@ static void send_signal(struct box *b, int number, const char *name)
 
 static void step_signal(struct mu_prng *dice, struct box *b)
 {
-    bool is_hangup = mu_prng_below(dice, 2) == 0;
-    send_signal(b, is_hangup ? SIGHUP : SIGUSR1, is_hangup ? "HUP" : "USR1");
+    static const struct {
+        int number;
+        const char *name;
+    } signals[] = {{SIGHUP, "HUP"}, {SIGUSR1, "USR1"}, {SIGUSR2, "USR2"}};
+    size_t i = mu_prng_below(dice, MU_COUNT_OF(signals));
+    send_signal(b, signals[i].number, signals[i].name);
+}
+
+static void await_destroyed(struct box *b)
+{
+    struct run *r = run_of(b);
+    siginfo_t child = {0};
+    b->state = GONE;
+    run_wait_destroyed(r);
+    require(r->pid == 0 ||
+                waitid(P_PID, (id_t)r->pid, &child, WEXITED | WNOHANG | WNOWAIT) < 0 ||
+                child.si_pid == 0,
+            "The process of %s is left as a zombie.", r->task->id.s);
+    require(world_terminate(w, &r->id) == -ESRCH,
+            "kill must return -ESRCH for a container that is gone.");
+}
+
+static void destroy(struct box *b)
+{
+    run_ask_destroy(run_of(b));
+    await_destroyed(b);
 }
 
 static void step_destroy(struct mu_prng *dice, struct box *b)
 {
-    (void)dice;
-    b->state = GONE;
-    run_destroy(run_of(b));
+    const struct run *r = run_of(b);
+    destroy(b);
+    require(r->exited && r->how.was_killed && !r->how.oom,
+            "The event exited does not say that destroy has ended the container.");
+    if (mu_prng_below(dice, 2) == 0) {
+        destroy(b);
+    }
+}
+
+static void order_exit(const struct box *b, const char *sandbox)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/run", sandbox);
+    trace("the command of %s exits with %d", b->id.s, b->exit_code);
+    assert_int_equal(unlink(path), 0);
+}
+
+static void check_exit(const struct box *b)
+{
+    const struct run *r = run_of(b);
+    /* Some runtimes report a signal as a shell does. */
+    if (!r->how.has_status || !WIFSIGNALED(r->how.wait_status) ||
+        WTERMSIG(r->how.wait_status) != b->exit_code - SIGNALLED) {
+        run_assert_exit_code(r, b->exit_code);
+    }
+    require(!r->how.oom && (!r->how.was_killed || b->was_signalled),
+            "%s has ended by itself, but its exit has oom or was_killed.", r->task->id.s);
 }
 
 static void step_exit(struct mu_prng *dice, struct box *b)
 {
-    mu_auto_free char *path = mu_xasprintf("%s/run", run_of(b)->sandbox);
-    trace("%s: its command exits with %d", run_of(b)->task->id.s, b->exit_code);
-    assert_int_equal(unlink(path), 0);
-    run_wait_exit(run_of(b));
-    run_assert_exit_code(run_of(b), b->exit_code);
-    step_destroy(dice, b);
+    struct run *r = run_of(b);
+    r->destroys_when_exited = mu_prng_below(dice, 2) == 0;
+    order_exit(b, r->sandbox);
+    run_wait_exit(r);
+    check_exit(b);
+    (r->destroys_when_exited ? await_destroyed : destroy)(b);
 }
 
 static void step_sigkill(struct mu_prng *dice, struct box *b)
@@ -290,9 +438,10 @@ static void step_sigkill(struct mu_prng *dice, struct box *b)
     const struct mu_container_exit *how = &run_of(b)->how;
     send_signal(b, SIGKILL, "KILL");
     run_wait_exit(run_of(b));
-    require(how->was_killed && how->has_status &&
-                (WIFSIGNALED(how->wait_status) || WEXITSTATUS(how->wait_status) > 128),
-            "The event exited does not say that a signal of kill has ended the command.");
+    require(
+        how->was_killed && how->has_status && !how->oom &&
+            (WIFSIGNALED(how->wait_status) || WEXITSTATUS(how->wait_status) > SIGNALLED),
+        "The event exited does not say that a signal of kill has ended the command.");
     step_destroy(dice, b);
 }
 
@@ -303,7 +452,7 @@ _Noreturn static void step_die(struct mu_prng *dice, struct box *victim)
     struct box *b =
         victim != NULL && mu_prng_below(dice, 3) == 0 ? victim : add_box(dice);
     bool destroys = b->state == RUNNING;
-    b->state = LAUNCHING;
+    b->state = UNSURE;
     sequence_die_soon(dice, CALL_MS);
     if (destroys) {
         trace("%s: destroy()", run_of(b)->task->id.s);
@@ -319,7 +468,8 @@ _Noreturn static void step_die(struct mu_prng *dice, struct box *victim)
 static void step(struct mu_prng *dice)
 {
     static void (*const steps[])(struct mu_prng *, struct box *) = {
-        step_signal, step_signal, step_exit, step_sigkill, step_destroy};
+        step_signal,  step_signal,  step_exit,         step_exit,
+        step_sigkill, step_destroy, step_launch_again, step_fail_launch};
     struct box *running[RUNNING_MAX];
     size_t count = 0;
     for (struct box *b = m->boxes; b < m->boxes + m->box_count; b++) {
@@ -330,8 +480,8 @@ static void step(struct mu_prng *dice)
     struct box *b = count > 0 ? running[mu_prng_below(dice, count)] : NULL;
     if (m->feature == KILLS_TOO && mu_prng_below(dice, 4) == 0) {
         step_die(dice, b);
-    } else if (b == NULL || (count < RUNNING_MAX && mu_prng_below(dice, 3) > 0)) {
-        step_launch(dice);
+    } else if (b == NULL || mu_prng_below(dice, RUNNING_MAX - 1) >= count) {
+        launch(dice, mu_prng_range(dice, 1, 2));
     } else {
         steps[mu_prng_below(dice, MU_COUNT_OF(steps))](dice, b);
     }
@@ -347,29 +497,66 @@ static void begin_process(void)
     world_begin_instance(w);
 }
 
-static void recover_boxes(void)
+/* Returns the number of known containers. Some have ended since the last process. */
+static size_t describe_known(struct run **out_known)
 {
-    struct run *known[STEPS + 1];
     size_t count = 0;
     for (struct box *b = m->boxes; b < m->boxes + m->box_count; b++) {
         struct run *r = describe(b);
-        r->was_interrupted = b->state == LAUNCHING;
-        if (b->state != GONE) {
-            known[count++] = r;
+        uint64_t fate = (b->seed + m->next_step) % 6;
+        r->was_interrupted = b->state == UNSURE;
+        if (b->state == RUNNING && fate == 0) {
+            b->state = EXITING;
+            order_exit(b, r->sandbox);
+            kit_sleep(&kit, 200);
+        } else if (b->state == RUNNING && fate == 1) {
+            trace("the agent has forgotten %s", r->task->id.s);
+            b->state = FORGOTTEN;
+        }
+        if (b->state != GONE && b->state != FORGOTTEN) {
+            out_known[count++] = r;
         }
     }
-    world_recover(w, known, count, true);
+    return count;
+}
+
+static void recover_boxes(void)
+{
+    struct run *known[BOXES_MAX];
+    world_recover(w, known, describe_known(known), true);
     for (struct box *b = m->boxes; b < m->boxes + m->box_count; b++) {
-        require(b->state != RUNNING || run_of(b)->recovered_running,
-                "recover says that %s does not run.", run_of(b)->task->id.s);
-        if (b->state == LAUNCHING) {
-            step_destroy(NULL, b);
+        struct run *r = run_of(b);
+        switch (b->state) {
+        case RUNNING:
+            require(r->recovered_running, "recover says that %s does not run.",
+                    r->task->id.s);
+            break;
+        case EXITING:
+            if (r->recovered_running) {
+                run_wait_exit(r);
+            }
+            check_exit(b);
+            destroy(b);
+            break;
+        case UNSURE:
+            destroy(b);
+            break;
+        case FORGOTTEN:
+            b->state = GONE;
+            run_wait_nothing_left(r);
+            break;
+        case GONE:
+            break;
         }
     }
 }
 
 static void live(void)
 {
+    write_file(kit.lasting_dir, "input", "the agent's stdin\n");
+    mu_auto_free char *input = mu_xasprintf("%s/input", kit.lasting_dir);
+    assert_true(freopen(input, "r", stdin) != NULL);
+    (void)signal(SIGPIPE, SIG_IGN); /* as in the agent */
     begin_process();
     recover_boxes();
     ping_all();
@@ -379,9 +566,14 @@ static void live(void)
         step(&dice);
         ping_all();
     }
+    for (const struct box *b = m->boxes; b < m->boxes + m->box_count; b++) {
+        if (b->state == RUNNING) {
+            run_ask_destroy(run_of(b));
+        }
+    }
     for (struct box *b = m->boxes; b < m->boxes + m->box_count; b++) {
         if (b->state == RUNNING) {
-            step_destroy(NULL, b);
+            await_destroyed(b);
         }
     }
     check_volumes();
@@ -393,6 +585,14 @@ static void clean_up(void)
     begin_process();
     world_recover(w, NULL, 0, false);
     kit_destroy(&kit, true);
+}
+
+/* It must leave the containers of the first agent alone. */
+static void be_other_agent(void)
+{
+    trace("an agent with another work_dir starts and stops");
+    kit.lasting_dir = NULL;
+    clean_up();
 }
 
 static void run_model(enum feature feature)
@@ -411,6 +611,7 @@ static void run_model(enum feature feature)
     m = sequence_share(sizeof(*m));
     m->feature = feature;
     while (sequence_live(live)) {
+        (void)sequence_live(be_other_agent);
     }
     if (report->outcome != OUTCOME_NONE) {
         (void)sequence_live(clean_up);
@@ -465,7 +666,8 @@ void containerizer_model_suite(void)
                     STEPS),
         RANDOM_TEST(random_operations_over_restarts_match_the_model,
                     "All containers outlive a SIGKILL of the agent at any moment, and "
-                    "recover takes over each of them.",
+                    "recover takes over each of them. It destroys only the unknown "
+                    "containers of its own agent.",
                     STEPS),
     };
     runner_run(tests, MU_COUNT_OF(tests));

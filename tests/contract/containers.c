@@ -41,6 +41,7 @@ static struct run *run_of(struct world *w, const struct mu_container_id *id)
 
 static void keep_how(struct run *r, const struct mu_container_exit *how)
 {
+    assert_true(how->struct_size > offsetof(struct mu_container_exit, message));
     assert_non_null(how->message);
     assert_true(how->message[0] != '\0');
     r->how = *how;
@@ -63,6 +64,9 @@ static void on_exited(void *arg,
     keep_how(r, how);
     r->exited = true;
     r->order_exited = ++w->order;
+    if (r->destroys_when_exited) {
+        run_ask_destroy(r);
+    }
 }
 
 static const struct mu_containerizer_events events = {.exited = on_exited};
@@ -80,6 +84,8 @@ void run_on_launched(void *arg,
     r->launch_status = status;
     if (status == 0) {
         assert_non_null(container);
+        assert_true(container->struct_size >
+                    offsetof(struct mu_container_status, detail));
         assert_non_null(container->ip);
         assert_non_null(container->detail);
         r->pid = container->pid;
@@ -136,6 +142,39 @@ static void on_recovery_done(void *arg, int status, const char *error_text)
     w->recovery_done = true;
 }
 
+/* ---- arguments ---- */
+
+/* Arguments are valid only during a call. So the plugin gets a copy of the spec, which
+ * spoil_spec() overwrites afterwards. */
+struct lent_spec {
+    struct mu_container_spec spec;
+    struct mu_pairs env;
+    char *sandbox, *label;
+};
+
+static void lend_spec(struct lent_spec *l, const struct run *r)
+{
+    l->spec = run_spec(r);
+    l->env = (struct mu_pairs){0};
+    mu_pairs_copy(&l->env, &r->env);
+    l->spec.env = &l->env;
+    l->spec.sandbox = l->sandbox = mu_xstrdup(l->spec.sandbox);
+    l->spec.agent_label = l->label = mu_xstrdup(l->spec.agent_label);
+}
+
+static void spoil_spec(struct lent_spec *l)
+{
+    for (size_t i = 0; i < l->env.count; i++) {
+        explicit_bzero(l->env.v[i].value, strlen(l->env.v[i].value));
+    }
+    mu_pairs_release(&l->env);
+    explicit_bzero(l->sandbox, strlen(l->sandbox));
+    explicit_bzero(l->label, strlen(l->label));
+    free(l->sandbox);
+    free(l->label);
+    explicit_bzero(l, sizeof(*l));
+}
+
 /* ---- the world ---- */
 
 void world_begin_instance(struct world *w)
@@ -148,21 +187,17 @@ void world_begin_instance(struct world *w)
 
 void world_recover(struct world *w, struct run *const *known, size_t count, bool launched)
 {
-    struct mu_container_known list[RUNS_MAX] = {0};
+    static struct mu_container_known list[RUNS_MAX];
+    static struct lent_spec lent[RUNS_MAX];
     struct mu_error err;
 
     for (size_t i = 0; i < count; i++) {
         known[i]->recovered = false;
         known[i]->exited = false;
         known[i]->launched = false;
+        lend_spec(&lent[i], known[i]);
         list[i] = (struct mu_container_known){
-            .spec = {.struct_size = sizeof(struct mu_container_spec),
-                     .id = known[i]->id,
-                     .task = known[i]->task,
-                     .sandbox = known[i]->sandbox,
-                     .env = &known[i]->env,
-                     .agent_label = kit.host->work_dir(kit.host)},
-            .launched = launched && !known[i]->was_interrupted};
+            .spec = lent[i].spec, .launched = launched && !known[i]->was_interrupted};
     }
     w->recovery_done = false;
     trace("recover(%zu known containers)", count);
@@ -170,6 +205,11 @@ void world_recover(struct world *w, struct run *const *known, size_t count, bool
                                      on_recovery_done, w, &err),
                      0);
     require_later(w->recovery_done);
+    for (size_t i = 0; i < count; i++) {
+        require_later(known[i]->recovered);
+        spoil_spec(&lent[i]);
+    }
+    explicit_bzero(list, sizeof(list));
     kit_await(&kit, &w->recovery_done, "the callback of recover");
     for (size_t i = 0; i < count; i++) {
         assert_true(known[i]->recovered);
@@ -231,19 +271,39 @@ void world_need_memory_limit(struct world *w)
     }
 }
 
+void run_wait_nothing_left(const struct run *r)
+{
+    for (unsigned i = 0; factory->is_left(&r->id); i++) {
+        require(i < kit.limit_ms / 25, "A process or another part of %s is left.",
+                r->id.s);
+        kit_sleep(&kit, 25);
+    }
+}
+
 void run_destroy(struct run *r)
 {
-    struct world *w = r->w;
+    run_ask_destroy(r);
+    run_wait_destroyed(r);
+}
+
+void run_ask_destroy(struct run *r)
+{
+    struct mu_container_id id = r->id;
+    bool had_exited = r->exited;
     r->destroyed = false;
     trace("%s: destroy()", r->task->id.s);
-    w->ops->destroy(kit.instance, &r->id, run_on_destroyed, r);
-    require_later(r->destroyed);
+    r->w->ops->destroy(kit.instance, &id, run_on_destroyed, r);
+    explicit_bzero(&id, sizeof(id));
+    require_later(r->destroyed || r->exited != had_exited);
+}
+
+void run_wait_destroyed(struct run *r)
+{
     kit_await(&kit, &r->destroyed, "the callback of destroy");
     assert_int_equal(r->destroy_status, 0);
     /* A helper that a killed agent has left behind may need a moment to notice. */
-    for (unsigned i = 0;
-         r->recovered && i < kit.limit_ms / 25 && factory->is_left(&r->id); i++) {
-        kit_sleep(&kit, 25);
+    if (r->recovered) {
+        run_wait_nothing_left(r);
     }
     require_rule(!factory->is_left(&r->id),
                  "Nothing is left of a container when the callback of destroy runs.",
@@ -312,7 +372,8 @@ struct run *run_new_as(struct world *w, const struct mu_container_id *id)
     add_scalar(r->task, "cpus", 100);
     add_scalar(r->task, "mem", 64 * 1000);
     const char *work_dir = kit.host->work_dir(kit.host);
-    r->sandbox = mu_xasprintf("%s/%s", work_dir, r->id.s);
+    /* The path of a real sandbox is as long. */
+    r->sandbox = mu_xasprintf("%s/%0200d-%s", work_dir, 0, r->id.s);
     assert_true(id != NULL || mkdir(r->sandbox, 0755) == 0);
     mu_pairs_add(&r->env, "GREETING", "hello world");
     mu_pairs_add(&r->env, "MESOS_TASK_ID", r->task->id.s);
@@ -329,15 +390,24 @@ struct mu_container_spec run_spec(const struct run *r)
                                       .agent_label = kit.host->work_dir(kit.host)};
 }
 
-void run_ask_launch(struct run *r)
+int run_try_launch(struct run *r)
 {
-    struct mu_container_spec spec = run_spec(r);
-    struct mu_error err;
+    struct lent_spec lent;
+    struct mu_error err = {0};
+    lend_spec(&lent, r);
     trace("%s: launch(%s)", r->task->id.s,
           r->task->command.value != NULL ? r->task->command.value : "");
-    int rc = r->w->ops->launch(kit.instance, &spec, run_on_launched, r, &err);
-    require(rc >= 0, "launch has returned %s.", status_text(rc, err.text));
+    int rc = r->w->ops->launch(kit.instance, &lent.spec, run_on_launched, r, &err);
+    spoil_spec(&lent);
+    snprintf(r->text, sizeof(r->text), "%s", rc < 0 ? err.text : "");
     r->was_asked = true;
+    return rc;
+}
+
+void run_ask_launch(struct run *r)
+{
+    int rc = run_try_launch(r);
+    require(rc >= 0, "launch has returned %s.", status_text(rc, r->text));
 }
 
 struct run *run_begin(struct world *w, const char *command)

@@ -30,6 +30,7 @@ struct run {
     bool recovered_running, recovered_how;
     bool was_interrupted;         /* for world_recover(): its launch had no answer */
     bool destroys_when_recovered; /* inside the callback, as the agent does */
+    bool destroys_when_exited;    /* likewise */
     struct mu_container_exit how;
     char how_text[512];
     int order_exited,
@@ -73,6 +74,8 @@ struct run *run_new(struct world *w);
 /* The same for a container of an earlier process, or a new one if `id` is NULL. */
 struct run *run_new_as(struct world *w, const struct mu_container_id *id);
 struct mu_container_spec run_spec(const struct run *r);
+/* Returns what launch has returned. An error's text is in r->text. */
+int run_try_launch(struct run *r);
 void run_ask_launch(struct run *r);
 /* Create a run with this shell command and request its launch. */
 struct run *run_begin(struct world *w, const char *command);
@@ -89,8 +92,12 @@ void run_on_destroyed(void *arg, int status, const char *error_text);
 struct mu_container_usage run_usage(struct run *r);
 /* Skip the test unless the plugin limits memory on this host. */
 void world_need_memory_limit(struct world *w);
+void run_wait_nothing_left(const struct run *r);
 /* Destroy the container and check that nothing is left of it. */
 void run_destroy(struct run *r);
+/* The two halves of run_destroy(). */
+void run_ask_destroy(struct run *r);
+void run_wait_destroyed(struct run *r);
 
 void run_assert_exit_code(const struct run *r, int code);
 /* Return the content of a file in the sandbox. The caller frees it. */

@@ -2,6 +2,7 @@
 #include "contract/contract_kit.h"
 
 #include <dlfcn.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,6 +16,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/flag_values.h"
+#include "base/hash.h"
 #include "base/parse.h"
 #include "contract/report.h"
 #include "loader/loader.h"
@@ -158,6 +160,71 @@ static const struct mu_host virtual_table = {
     .work_dir = virtual_work_dir,
 };
 
+/* ---- the timers of an instance ---- */
+
+/* Each instance has a host of its own, which counts its timers. */
+struct instance_host {
+    struct mu_host table;
+    const struct mu_host *shared;
+    struct instance_host *next;
+    void *instance;
+    size_t timers;
+    bool is_stopping, is_stopped;
+};
+
+struct counted_timer {
+    struct instance_host *owner;
+    struct mu_timer *timer;
+    mu_cb cb;
+    void *arg;
+};
+
+static struct instance_host *instance_hosts;
+
+static void on_counted_timer(void *arg)
+{
+    struct counted_timer t = *(struct counted_timer *)arg;
+    free(arg);
+    t.owner->timers--;
+    t.cb(t.arg);
+}
+
+static struct mu_timer *
+counted_timer_start(const struct mu_host *h, uint64_t delay_ms, mu_cb cb, void *arg)
+{
+    struct instance_host *owner = instance_hosts;
+    while (&owner->table != h) {
+        owner = owner->next;
+    }
+    require_rule(!owner->is_stopped, RULE_STOP, "It has started a timer afterwards.");
+    struct counted_timer *t = MU_NEW(struct counted_timer);
+    *t = (struct counted_timer){.owner = owner, .cb = cb, .arg = arg};
+    t->timer = owner->shared->timer_start(owner->shared, delay_ms, on_counted_timer, t);
+    owner->timers++;
+    return (struct mu_timer *)(void *)t;
+}
+
+static void counted_timer_cancel(const struct mu_host *h, struct mu_timer *timer)
+{
+    struct counted_timer *t = (void *)timer;
+    (void)h;
+    if (t != NULL) {
+        t->owner->shared->timer_cancel(t->owner->shared, t->timer);
+        t->owner->timers--;
+        free(t);
+    }
+}
+
+static struct instance_host *add_instance_host(const struct mu_host *shared)
+{
+    struct instance_host *h = MU_NEW(struct instance_host);
+    *h = (struct instance_host){
+        .table = *shared, .shared = shared, .next = instance_hosts};
+    h->table.timer_start = counted_timer_start;
+    h->table.timer_cancel = counted_timer_cancel;
+    return instance_hosts = h;
+}
+
 /* ---- the plugin ---- */
 
 _Noreturn static void fail_load(const char *what, const char *subject)
@@ -262,12 +329,13 @@ void kit_load(struct kit *k, int argc, char **argv, uint32_t kind)
     *k = (struct kit){.limit_ms = kind == 0 ? 10000 : TEST_LIMIT_MS,
                       .lease_ms = 30000,
                       .race_ms = 3000,
-                      .random_ms = 10000,
                       .seed = rt_clock_now_us() % 1000000000};
     if (argc < 2) {
         fail_load("a plugin's path is missing after", argv[0]);
     }
     load_plugin(k, argv[1], kind);
+    /* A containerizer has four random tests, and an election's sequences are slow. */
+    k->random_ms = k->plugin->kind == MU_KIND_REGISTRY ? 15000 : 10000;
     struct mu_error err;
     const struct mu_flag *table = k->plugin->flags != NULL ? k->plugin->flags : no_flags;
     if (mu_flags_create(table, &k->flags, &err) < 0) {
@@ -359,12 +427,26 @@ void kit_check_flags(struct kit *k)
     check_flags(k);
 }
 
+/* A hash of the working directory and the environment, which all plugins share. */
+static uint64_t hash_process(void)
+{
+    char dir[PATH_MAX];
+    uint64_t hash = getcwd(dir, sizeof(dir)) != NULL ? mu_hash64(0, dir, strlen(dir)) : 0;
+    for (char **variable = environ; variable != NULL && *variable != NULL; variable++) {
+        hash = mu_hash64(hash, *variable, strlen(*variable));
+    }
+    return hash;
+}
+
 void kit_create(struct kit *k)
 {
     struct mu_error err;
+    k->process_hash = hash_process();
     trace("create()");
     check_flags(k);
-    int rc = k->plugin->create(k->host, k->flags, &k->instance, &err);
+    struct instance_host *h = add_instance_host(k->host);
+    int rc = k->plugin->create(&h->table, k->flags, &k->instance, &err);
+    h->instance = k->instance;
     require(rc >= 0, "create has returned %s.", status_text(rc, err.text));
 }
 
@@ -376,18 +458,47 @@ void kit_start(struct kit *k)
     require(rc >= 0, "start has returned %s.", status_text(rc, err.text));
 }
 
+/* The newest host comes first, and an earlier instance may have had the same address. */
+static struct instance_host *host_of(const struct kit *k)
+{
+    struct instance_host *h = instance_hosts;
+    while (h->instance != k->instance) {
+        h = h->next;
+    }
+    return h;
+}
+
+static void on_stopped(void *arg)
+{
+    struct instance_host *h = arg;
+    require_rule(!h->is_stopped, RULE_ONCE, "The callback of stop has run twice.");
+    require_rule(h->timers == 0, RULE_STOP, "A timer is still running.");
+    h->is_stopped = true;
+}
+
+void kit_ask_stop(struct kit *k)
+{
+    struct instance_host *h = host_of(k);
+    trace("stop()");
+    h->is_stopping = true;
+    k->plugin->stop(k->instance, on_stopped, h);
+    require_later(h->is_stopped);
+}
+
 void kit_destroy(struct kit *k, bool was_started)
 {
     if (was_started) {
-        bool stopped = false;
-        trace("stop()");
-        k->plugin->stop(k->instance, kit_set_flag, &stopped);
-        require_later(stopped);
-        kit_await(k, &stopped, "the callback of stop");
+        if (!host_of(k)->is_stopping) {
+            kit_ask_stop(k);
+        }
+        kit_await(k, &host_of(k)->is_stopped, "the callback of stop");
     }
     trace("destroy()");
     k->plugin->destroy(k->instance);
     k->instance = NULL;
+    require_rule(report == NULL || k->process_hash == hash_process(),
+                 "A plugin never calls setenv or chdir.",
+                 "The environment or the working directory has changed.");
 }
 
 void kit_host_close(struct kit *k)

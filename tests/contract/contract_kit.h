@@ -34,6 +34,7 @@ struct kit {
     bool is_virtual, is_durable, is_only_used;
     const struct mu_host *host;
     void *instance;
+    uint64_t process_hash; /* when the last instance was created */
     /* Only for the real host. */
     struct test_host *th;
     struct mu_host table; /* of the virtual host, or with lasting_dir */
@@ -56,6 +57,8 @@ void kit_host_open(struct kit *k);
 /* Create an instance of the plugin. kit_start() starts it. */
 void kit_create(struct kit *k);
 void kit_start(struct kit *k);
+/* The first half of kit_destroy(), which does not wait. */
+void kit_ask_stop(struct kit *k);
 /* Stop the instance if it was started, and destroy it. */
 void kit_destroy(struct kit *k, bool was_started);
 void kit_host_close(struct kit *k);

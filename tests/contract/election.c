@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <muster/back_ends.h>
 #include <muster/buf.h>
 #include <muster/kind/election.h>
 
@@ -31,7 +32,7 @@ struct subject {
     void *instance;
     bool has_led_beside_rival;
     struct mu_buf heard;
-    uint64_t epoch, epoch_before;
+    uint64_t epoch, epoch_before, elected_ms;
     size_t elected, lost, leaders;
     bool is_leading;
     char leader[64];
@@ -61,6 +62,7 @@ static void heard_elected(void *arg, uint64_t epoch)
     s->has_led_beside_rival |= s->rival != NULL && s->rival->is_leading;
     s->epoch_before = s->epoch;
     s->epoch = epoch;
+    s->elected_ms = kit.host->now_ms(kit.host);
     s->is_leading = true;
     s->elected++;
     s->was_elected = true;
@@ -133,14 +135,16 @@ static int contend(struct subject *s, const char *id, struct mu_error *err)
 {
     mu_auto_free char *text = mu_xstrdup(id);
     mu_auto_free char *hostname = mu_xstrdup("host.example");
+    mu_auto_free char *ip = mu_xstrdup("127.1.2.3");
+    mu_auto_free char *version = mu_xstrdup("0.1");
     const struct mu_member self = {
         .struct_size = sizeof(self),
         .id = text,
         .hostname = hostname,
-        .ip = "127.1.2.3",
+        .ip = ip,
         .port = 5050,
         .app_port = 8080,
-        .version = "0.1",
+        .version = version,
     };
     size_t elected = s->elected;
     trace("%s: contend(id %s)", s->who, id);
@@ -148,6 +152,8 @@ static int contend(struct subject *s, const char *id, struct mu_error *err)
     require_later(s->elected != elected);
     memset(text, 'x', strlen(text));
     memset(hostname, 'x', strlen(hostname));
+    memset(ip, 'x', strlen(ip));
+    memset(version, 'x', strlen(version));
     return rc;
 }
 
@@ -399,6 +405,20 @@ static void contend_inside_the_lost_callback_is_elected_with_the_new_id(void **s
     assert_int_equal(s->elected, 2);
 }
 
+static void contend_directly_after_withdraw_is_refused_or_elected(void **state)
+{
+    struct subject *s = *state;
+    struct mu_error err;
+    bool done = false;
+    contend_ok(s, "a");
+    wait_elected(s);
+    ask_withdraw(s, &done);
+    if (contend(s, "b", &err) >= 0) {
+        wait_elected(s);
+    }
+    kit_await(&kit, &done, "the callback of withdraw");
+}
+
 static bool withdrawn_inside;
 
 static void withdraw_inside_elected(struct subject *s)
@@ -618,6 +638,63 @@ static uint64_t lease_end_ms(const struct subject *s, void *instance)
     return has_lease(s) ? s->ops->lease_ms(instance) : UINT64_MAX;
 }
 
+/* A stall of the machine may end a lease too. So the tests of leases try several times.
+ */
+enum { LEASE_TRIES = 3 };
+
+static uint64_t lease_left_ms(const struct subject *s, void *instance)
+{
+    uint64_t now_ms = kit.host->now_ms(kit.host), end_ms = lease_end_ms(s, instance);
+    uint64_t left_ms = end_ms > now_ms ? end_ms - now_ms : 0;
+    return left_ms < kit.lease_ms ? left_ms : kit.lease_ms;
+}
+
+static void need_lease(const struct subject *s)
+{
+    if (!has_lease(s)) {
+        report_unclaimed("leases (the plugin has no lease_ms)");
+    }
+}
+
+static void leader_renews_its_lease(void **state)
+{
+    struct subject *s = *state;
+    need_several_masters();
+    need_lease(s);
+    contend_ok(s, "a");
+    for (int i = 0; i < LEASE_TRIES; i++) {
+        (void)kit_run_for(&kit, &s->is_leading, kit.lease_ms);
+        kit_await(&kit, &s->is_leading, "the event elected");
+        s->was_lost = false;
+        /* The server ends a lease somewhat later than the plugin does. */
+        if (!kit_run_for(&kit, &s->was_lost, lease_left_ms(s, kit.instance) * 3 / 2) &&
+            lease_left_ms(s, kit.instance) > 0) {
+            return;
+        }
+    }
+    fail_msg("The only candidate has lost its lease %d times.", LEASE_TRIES);
+}
+
+static void successor_of_a_leader_that_withdraws_does_not_wait_for_the_lease(void **state)
+{
+    struct subject *leader = *state, *standby = add_rival(leader);
+    need_lease(leader);
+    contend_ok(as(leader), "a");
+    for (int i = 0; i < LEASE_TRIES; i++) {
+        kit_await(&kit, &leader->is_leading, "the event elected");
+        contend_ok(as(standby), i % 2 == 0 ? "b" : "a");
+        uint64_t end_ms = lease_end_ms(leader, leader->instance);
+        withdraw(as(leader));
+        kit_await(&kit, &standby->is_leading, "the event elected");
+        if (standby->elected_ms < end_ms) {
+            return;
+        }
+        leader = standby;
+        standby = leader->rival;
+    }
+    fail_msg("%d times, the standby was elected only after the lease.", LEASE_TRIES);
+}
+
 /* Lead, and freeze. Send the epoch, and the end of the lease before and after that. */
 _Noreturn static void be_frozen_leader(int fd)
 {
@@ -682,6 +759,27 @@ static void frozen_leader_has_no_lease_when_another_is_elected(void **state)
     (void)helper_kill(pid, fd, 0);
 }
 
+/* If the plugin offers the interface, its explanation ends with the trouble. */
+static void await_no_trouble(void)
+{
+    for (const struct mu_interface *i = kit.plugin->interfaces;
+         i != NULL && i->name != NULL; i++) {
+        const struct mu_election_trouble_calls *calls = i->table;
+        uint64_t end_ms = kit.host->now_ms(kit.host) + kit.limit_ms;
+        while (strcmp(i->name, MU_ELECTION_TROUBLE_INTERFACE) == 0) {
+            MU_AUTO_BUF(text, 4096);
+            calls->explain(kit.instance, &text);
+            if (text.len == 0) {
+                return;
+            }
+            require_rule(kit.host->now_ms(kit.host) < end_ms,
+                         "explain appends nothing while a master can be elected.",
+                         "A leads, but explain says: %s", mu_buf_str(&text));
+            kit_sleep(&kit, 100);
+        }
+    }
+}
+
 static void leader_without_its_server_reports_lost_and_leads_again_later(void **state)
 {
     enum { LATE_MS = 1000 }; /* the core waits so long for `lost` after the lease */
@@ -690,8 +788,10 @@ static void leader_without_its_server_reports_lost_and_leads_again_later(void **
     if (kit.pause == NULL) {
         report_skip("a leader that loses its server (add pause= and resume=)");
     }
+    detect(s, kit.instance);
     contend_ok(s, "a");
     wait_elected(s);
+    kit_await(&kit, &s->knows_leader, "the event leader");
     server_pause();
     uint64_t now_ms = kit.host->now_ms(kit.host);
     uint64_t end_ms = lease_end_ms(s, kit.instance);
@@ -710,12 +810,16 @@ static void leader_without_its_server_reports_lost_and_leads_again_later(void **
                      lease_end_ms(s, kit.instance) <= kit.host->now_ms(kit.host),
                  "lease_ms returns 0 if this master does not lead.",
                  "It returns a time in the future.");
+    report_rule(
+        "After the event lost, the event leader does not go on naming this master.");
+    kit_await(&kit, &s->knows_none, "the event leader with NULL");
     server_resume();
     report_rule("A master stays a candidate until it withdraws, so it is elected again "
                 "when the server is back.");
     if (!kit_run_for(&kit, &s->is_leading, kit.lease_ms)) {
         kit_await(&kit, &s->is_leading, "the event elected");
     }
+    await_no_trouble();
 }
 
 void election_suite(void)
@@ -751,6 +855,8 @@ void election_suite(void)
         TEST(contend_inside_the_lost_callback_is_elected_with_the_new_id,
              "The core may call contend inside the event lost. The earlier withdrawal "
              "does not end the new candidacy."),
+        TEST(contend_directly_after_withdraw_is_refused_or_elected,
+             "A withdrawal does not end a candidacy that the plugin accepts after it."),
         TEST(leader_may_withdraw_inside_the_elected_callback,
              "The core may call withdraw inside the event elected."),
         TEST(later_instance_has_a_higher_epoch,
@@ -771,6 +877,11 @@ void election_suite(void)
         TEST(contest_keeps_its_leader_when_the_standby_leaves,
              "A standby that withdraws does not disturb the leader, and is not elected "
              "later."),
+        TEST(successor_of_a_leader_that_withdraws_does_not_wait_for_the_lease,
+             "withdraw gives the leadership up on the server too, so that another master "
+             "can lead at once."),
+        TEST(leader_renews_its_lease,
+             "A leader stays the leader as long as it reaches its server."),
         TEST_WITH(frozen_leader_has_no_lease_when_another_is_elected,
                   "Until the time that lease_ms returns, no other master is elected. A "
                   "frozen process cannot report lost, so it needs lease_ms.",

@@ -1,4 +1,5 @@
 /* The program muster-contract: it runs the contract suites on one plugin. */
+#include <malloc.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +25,7 @@ static const char usage[] =
     "  races=SECONDS   Repeat each takeover of a shared registry for so long, at most\n"
     "                  300 times (default: 3). A slow server needs more time.\n"
     "  random=SECONDS  Run new sequences of random operations for so long in each such\n"
-    "                  test, and at least one (default: 10).\n"
+    "                  test, and at least one (default: 10, or 15 for a registry).\n"
     "  seed=NUMBER     Begin with this sequence (default: a new one for each run).\n"
     "  virtual         Use a host that has only timers, with virtual time.\n"
     "  image=NAME      The containerizer needs this image, which must contain a shell.\n"
@@ -97,6 +98,10 @@ int main(int argc, char **argv)
         fputs(usage, is_asked ? stdout : stderr);
         return is_asked ? 0 : 2;
     }
+#ifdef M_PERTURB
+    /* Memory that is freed or not initialized then has no plausible content. */
+    (void)mallopt(M_PERTURB, 0xa5);
+#endif
     kit_load(&kit, argc, argv, 0);
     if (misplaced_argument() != NULL) {
         fprintf(stderr, "The argument %s is not for this kind of plugin.\n",

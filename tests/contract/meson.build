@@ -3,7 +3,7 @@ if dep_cmocka.found()
     contract_world = static_library('contract_world', 'containers.c', 'containerizer_docker.c', 'containerizer_external.c', 'containerizer_mesos.c',
         'containerizer_other.c', 'contract_kit.c', 'programs.c', 'report.c', dependencies: test_dep)
     contract = executable('muster-contract', 'main.c', 'election.c', 'registry.c', 'registry_safety.c', 'runner.c', 'stores.c', 'containerizer.c', 'containerizer_exec.c',
-        'containerizer_terminal.c', 'containerizer_model.c', 'election_model.c', 'registry_model.c', 'sequences.c', link_with: contract_world, dependencies: [test_dep, dep_dl], install: true)
+        'containerizer_terminal.c', 'containerizer_model.c', 'election_model.c', 'http_faults.c', 'registry_model.c', 'sequences.c', link_with: contract_world, dependencies: [test_dep, dep_dl], install: true)
 endif
 if dep_cmocka.found() and has_tests
     # The time limit is for a busy machine. The seed is fixed, so that a failure can be repeated.
@@ -25,8 +25,8 @@ if dep_cmocka.found() and has_tests
                 depends: plugin_targets[plugin], suite: run[1] == 'replicated_log' ? ['contract', 'threads'] : 'contract', timeout: 120)
         endif
     endforeach
-    # A commit to ZooKeeper has no time limit of its own, because the election ends the leadership. The model pauses the server too.
-    foreach run : [['election', []], ['registry', ['durable', 'skip=commit_is_not_acknowledged_while*']]]
+    # A commit to ZooKeeper waits as long as the server is paused. lease= keeps that pause short.
+    foreach run : [['election', []], ['registry', ['durable', 'lease=4']]]
         plugin = run[0] + '_zk'
         if plugin in plugin_targets
             test(plugin, find_program('../integration/with-zookeeper'),
@@ -71,9 +71,8 @@ if dep_cmocka.found() and has_tests
     endif
     if 'containerizer_external' in plugin_targets
         sample = ['--external_format=json', '--containerizer_path=@0@'.format(meson.project_source_root() / 'docs/examples/external-containerizer')]
-        # The sample script mounts no volumes. And a `launch` that outlives a killed agent can start its container after the next agent's `destroy`.
         test('containerizer_external_model', contract, depends: plugin_targets['containerizer_external'],
-            args: [plugin_targets['containerizer_external'], 'suite=model', 'skip=*with_volumes*', 'skip=*over_restarts*', patience, sample], suite: ['contract', 'root', 'variant'], timeout: 300)
+            args: [plugin_targets['containerizer_external'], 'suite=model', patience, sample], suite: ['contract', 'root', 'variant'], timeout: 300)
         test('containerizer_external', contract, depends: plugin_targets['containerizer_external'],
             args: [plugin_targets['containerizer_external'], 'suite=containerizer', patience, sample],
             suite: 'contract', timeout: 120)

@@ -543,6 +543,24 @@ static void callbacks_may_commit_recover_and_close(void **state)
     await(c.is_closed);
 }
 
+static void stop_inside(void *is_closed)
+{
+    kit_set_flag(is_closed);
+    kit_ask_stop(&kit);
+}
+
+static void stop_may_come_inside_the_callback_of_close(void **state)
+{
+    (void)state;
+    struct subject s;
+    bool is_closed = false;
+    open_store(&s, "master");
+    recover_expect(&s, 1, "");
+    trace("A: close()");
+    ops->close(s.store, stop_inside, &is_closed);
+    kit_await(&kit, &is_closed, "the callback of close");
+}
+
 static void stop_answers_the_pending_commit_of_an_open_store(void **state)
 {
     (void)state;
@@ -644,6 +662,7 @@ a_batch_of_thousands_of_entries_is_applied_completely_and_in_order(void **state)
     enum { MANY = 9000 };
     struct subject s;
     struct answer first, a;
+    stores_be_patient();
     open_store(&s, "apps");
     recover_expect(&s, 1, "");
     char(*keys)[64] = mu_xcalloc(MANY, sizeof(*keys));
@@ -675,6 +694,46 @@ a_batch_of_thousands_of_entries_is_applied_completely_and_in_order(void **state)
     recover_expect(&s, 3, "tasks/group/of/apps/app-0000.instance=left;");
     free(v);
     free(keys);
+    close_store(&s);
+}
+
+static void all_limits_may_be_reached_at_once(void **state)
+{
+    (void)state;
+    enum { KEYS = 1200, LARGE_VALUES = 4 };
+    static char keys[KEYS][MU_REGISTRY_KEY_MAX + 1], value[MU_REGISTRY_VALUE_MAX];
+    static struct mu_registry_op v[KEYS];
+    struct subject s;
+    struct answer a;
+    MU_AUTO_BUF(wanted, 2 * LARGE_VALUES * MU_REGISTRY_VALUE_MAX);
+    stores_be_patient();
+    memset(value, 'v', sizeof(value));
+    for (unsigned i = 0; i < KEYS; i++) {
+        /* The keys differ only at their end. */
+        snprintf(keys[i], sizeof(keys[i]), "%0*u", (int)MU_REGISTRY_KEY_MAX, i);
+        v[i] =
+            (struct mu_registry_op){keys[i], value, i < LARGE_VALUES ? sizeof(value) : 1};
+        mu_buf_printf(&wanted, "%s=%.*s;", keys[i], (int)v[i].value_len, value);
+    }
+    open_store(&s, "a_name_with_the_most_letters_032");
+    recover_expect(&s, UINT64_C(1) << 62, "");
+    int status = try_commit(&s, v, KEYS, &a);
+    if (status >= 0) {
+        await_answer(&a);
+        status = a.status;
+    }
+    /* The header allows a largest commit. */
+    for (size_t i = 0; status == -E2BIG && i < KEYS; i++) {
+        assert_int_equal(commit(&s, &v[i], 1), 0);
+    }
+    require(status == 0 || status == -E2BIG, "commit has failed with %s.",
+            status_text(status, a.text));
+    ask_recover(&s, UINT64_C(1) << 62, &a);
+    await_answer(&a);
+    assert_int_equal(a.status, 0);
+    assert_int_equal(a.entries.len, wanted.len);
+    assert_memory_equal(a.entries.data, wanted.data, wanted.len);
+    mu_buf_release(&a.entries);
     close_store(&s);
 }
 
@@ -764,6 +823,8 @@ void registry_suite(void)
              "close works without a recover before it."),
         TEST(callbacks_may_commit_recover_and_close,
              "The owner may call commit, recover and close inside a callback."),
+        TEST(stop_may_come_inside_the_callback_of_close,
+             "The owner may stop the plugin as soon as its last store is closed."),
         TEST(stop_answers_the_pending_commit_of_an_open_store,
              "After stop, the plugin has no callback left, so it answers pending calls "
              "first."),
@@ -775,6 +836,9 @@ void registry_suite(void)
         TEST(a_batch_of_thousands_of_entries_is_applied_completely_and_in_order,
              "A commit has no limit on its number of operations. If the database limits "
              "its transactions, stage the operations, or refuse the commit with -E2BIG."),
+        TEST(all_limits_may_be_reached_at_once,
+             "A commit may have many of the longest keys, and several of the largest "
+             "values. The plugin stores it, or refuses it with -E2BIG."),
         TEST(acknowledged_commits_survive_a_restart_if_the_plugin_is_durable,
              "A durable registry keeps its entries and its epoch over a restart. One "
              "with MU_REGISTRY_PRIVATE starts empty."),

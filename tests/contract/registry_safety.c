@@ -34,9 +34,6 @@ enum { RACE_ROUNDS = 300 };
 
 #define RULE_ATOMIC "A commit changes all its keys or none, whenever it is interrupted."
 #define RULE_KEPT "recover returns every commit that was acknowledged."
-#define RULE_AWAY                                                                        \
-    "While its server is away, a shared registry fails with MU_E_UNAVAILABLE, "          \
-    "MU_E_UNKNOWN_OUTCOME or a network error. Other codes make the master exit."
 
 /* Of a generation. Each test has its own process. */
 static size_t key_count = KEYS;
@@ -203,6 +200,7 @@ static void takeover_during_commits_sees_them_whole_and_loses_none(void **state)
 static void takeover_during_a_large_commit_sees_it_whole_or_not_at_all(void **state)
 {
     (void)state;
+    stores_be_patient();
     key_count = MANY_KEYS;
     run_takeovers(2, 1);
 }
@@ -331,8 +329,9 @@ static void commit_is_not_acknowledged_while_the_server_is_paused(void **state)
                  "The store has the value %u.", found);
     close_store(&s);
     if (!times_out) {
-        report_skip("a request that times out (the commit waited as long as the server "
-                    "was paused: give requests a timeout, or raise lease=)");
+        /* <muster/back_ends.h> lets a registry wait for its server. */
+        report_unclaimed("a request that times out (the commit has waited as long as the "
+                         "server was paused; if it has a timeout, raise lease=)");
     }
 }
 

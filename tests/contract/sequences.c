@@ -102,6 +102,8 @@ bool sequence_live(void (*live)(void))
     char word;
     pid_t pid = helper_start(&live_fd);
     if (pid == 0) {
+        /* A plugin that signals the process group 0 by mistake hits only itself. */
+        (void)setpgid(0, 0);
         live();
         _exit(0); /* other tests check the stop */
     }

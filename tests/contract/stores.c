@@ -33,6 +33,12 @@ void answer_init(struct answer *a)
     mu_buf_init(&a->entries, 64 * 1024 * 1024);
 }
 
+void stores_be_patient(void)
+{
+    enum { FACTOR = 6 };
+    kit.limit_ms *= FACTOR; /* each test has its own process */
+}
+
 void await_answer(const struct answer *a)
 {
     char what[64];

@@ -10,6 +10,9 @@
 #include "contract/contract_kit.h"
 
 #define PENDING 12345 /* not a real status: there is no answer yet */
+#define RULE_AWAY                                                                        \
+    "While its server is away, a shared registry fails with MU_E_UNAVAILABLE, "          \
+    "MU_E_UNKNOWN_OUTCOME or a network error. Other codes make the master exit."
 
 /* A store, and the number of `fenced` events that it has received. */
 struct subject {
@@ -53,6 +56,8 @@ bool stores_are_private(void);
 int stores_setup(void **state);
 int stores_teardown(void **state);
 
+/* For a test with large commits, which may take hundreds of requests: wait longer. */
+void stores_be_patient(void);
 void await_answer(const struct answer *a);
 void answer_init(struct answer *a);
 /* The callbacks of recover() and commit(). arg is a struct answer. */

@@ -49,15 +49,28 @@ CONTAINERIZERS = [
     ("never answers destroy of an unknown container", "x.c",
      ["    *call = (struct call){.next = c->calls, .id", "if (*find(c, id) == NULL) { return; } *call = (struct call){.next = c->calls, .id"],
      "destroy_of_an_unknown", "unknown container"),
+    ("ignores volumes", "x.c", ["task->container.type == MU_CONTAINER_NONE", "task->container.image == NULL"], "task_with_a_volume", "must not ignore"),
+    ("overwrites the logs", "x.c", ["O_CREAT | O_APPEND", "O_CREAT | O_TRUNC"], "output_is_appended", "keep what they had"),
 ]
 # Only the random operations catch these.
-RANDOM = "random_operations_match"
+RANDOM, FAILING = "random_operations_match", "random_requests_fail"
 REGISTRIES += [
     ("deletes the keys below a deleted one too", "registry.c", ['encode_key(s, "data/", key), NULL)', 'encode_key(s, "data/", key), key[1] == 0 ? encode_key(s, "data/", "a0") : NULL)'],
      RANDOM, "one writer|all acknowledged commits"),
     ("mixes the stores whose names begin alike", "registry.c", ['"%s/%s/", g->prefix', '"%s/%.4s/", g->prefix'], RANDOM, "one writer|all acknowledged commits"),
-    ("forgets the deletions when it repairs a commit", "registry.c", ['in_area(key, "staged/del/") != NULL', "false"], RANDOM, "each of them whole"),
+    ("forgets the deletions when it repairs a commit", "registry.c", ['in_area(key, "staged/del/") != NULL', "false"], FAILING, "each of them whole"),
+    ("keeps the staged operations of a commit that has failed", "registry.c", ["plan_unstaging(s, r->plan); /* an earlier", "/* an earlier"], FAILING, "each of them whole"),
+    ("goes on after a commit has failed", "registry.c", ["is_commit && s->failure.code != 0", "false"], FAILING, "behind it fail too"),
+    ("skips keys at the end of a page", "registry.c", [r'"%s\x01", key', '"%s0", key'], RANDOM, "all acknowledged commits"),
+    ("denies a commit that may have arrived", "registry.c", ["status = MU_E_UNKNOWN_OUTCOME;", "status = MU_E_UNAVAILABLE;"], FAILING, "all acknowledged commits"),
 ][:0 if os.environ.get("TEST_SHORT") else None]
+ELECTIONS += [
+    ("never renews its lease", "election.c", ["ask(e, ETCD_RENEW, e->lease);", "ask(e, ETCD_CLAIM, e->lease);"], "leader_renews", "stays the leader"),
+    ("never revokes its lease", "election.c", ["e->old_lease = e->lease;", ""], "successor_of", "on the server too"),
+    ("cuts the leader's port", "leases.c", ["(uint32_t)port;", "(uint32_t)(int16_t)port;"], RANDOM, "a copy of all"),
+][:0 if os.environ.get("TEST_SHORT") else None]
+if os.geteuid() == 0:
+    CONTAINERIZERS += [("ignores the user", "x.c", ["user == NULL || user->pw_uid != geteuid()", "user == NULL"], "task_with_a_user", "must not ignore")]
 CONTAINERIZERS += [
     ("cuts variables at 255 bytes", "x.c", ['"%s=%s", name, value', '"%s=%.255s", name, value'], RANDOM, "its own variables"),
     ("leaks the agent's environment", "x.c", ["(void)execve(shell, argv, env);", "for (; *env; env++) putenv(*env); (void)execv(shell, argv);",
@@ -86,7 +99,7 @@ def check_one(row, good, folder, compile_command, contract, env):
     if file == "registry.c" and test != PAUSED:
         # A race shows only in some rounds, and a busy machine has time for few. The test ends at its first finding.
         limits += " --etcd_timeout=60secs races=600"
-    limits += " random=600 seed=1" if test == RANDOM else ""
+    limits += " random=600 seed=1" if test in (RANDOM, FAILING) else ""
     status, output = shell(f"{contract} 'only={test}*' {limits}", folder, env)
     is_taught = re.search(rf"FAILED  \] {test}\w*\n    Rule: .*({rule}).*\n    Found: .+\n(    Seed:  seed=\d+.*\n)?    Calls:\n        .+", output)
     expect(status == 1 and is_taught, f"a plugin that {bug} is caught, with its rule and its calls", output)
