@@ -50,22 +50,44 @@ static void wrap(struct mu_buf *out, const char *text, size_t indent)
 static bool is_in_group(const struct cli_command *c, const char *group)
 {
     size_t len = strlen(group);
-    return len == 0 || (strncmp(c->name, group, len) == 0 && c->name[len] == ' ');
+    return strncmp(c->name, group, len) == 0 && c->name[len] == ' ';
+}
+
+static void put_summary(const struct cli_command *c, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "  %-*s", COMMAND_WIDTH - 2, c->name);
+    if (strlen(c->name) >= COMMAND_WIDTH - 2) {
+        (void)mu_buf_printf(out, "\n%*s", COMMAND_WIDTH, "");
+    }
+    wrap(out, c->summary, COMMAND_WIDTH);
+}
+
+/* Append either the Compose commands with their heading, or all others. */
+static void put_areas(bool wants_compose, struct mu_buf *out)
+{
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
+        if (is_in_group(c, "compose") != wants_compose) {
+            continue;
+        }
+        if (c->heading != NULL) {
+            (void)mu_buf_printf(out, "\n%s:\n", c->heading);
+        }
+        put_summary(c, out);
+    }
 }
 
 void cli_help_list(const char *group, struct mu_buf *out)
 {
+    if (group[0] == '\0') {
+        put_areas(true, out);
+        put_areas(false, out);
+        return;
+    }
     for (const struct cli_command *c = cli_command_first(); c != NULL;
          c = cli_command_next(c)) {
-        if (group[0] == '\0' && c->heading != NULL) {
-            (void)mu_buf_printf(out, "\n%s:\n", c->heading);
-        }
         if (is_in_group(c, group)) {
-            (void)mu_buf_printf(out, "  %-*s", COMMAND_WIDTH - 2, c->name);
-            if (strlen(c->name) >= COMMAND_WIDTH - 2) {
-                (void)mu_buf_printf(out, "\n%*s", COMMAND_WIDTH, "");
-            }
-            wrap(out, c->summary, COMMAND_WIDTH);
+            put_summary(c, out);
         }
     }
 }
@@ -78,13 +100,12 @@ static const char other_words[] =
 
 void cli_help_everyday(struct mu_buf *out)
 {
+    (void)mu_buf_puts(out, "Muster runs Compose projects on your servers: "
+                           "muster compose up -d\n");
     (void)mu_buf_puts(out, usage_line);
     (void)mu_buf_puts(
         out,
         "\n"
-        "Create a cluster:\n"
-        "  setup, local                set up servers over ssh, or try Muster locally\n"
-        "  login, user add             sign in, or invite a user\n"
         "Run a Compose project:\n"
         "  compose up|down|diff        deploy it, stop it, or preview a change\n"
         "  compose ps|logs|why         inspect services, and see why one does not run\n"
@@ -94,13 +115,15 @@ void cli_help_everyday(struct mu_buf *out)
         "  compose backup|restore      back up volumes, or restore them\n"
         "Operate the cluster:\n"
         "  status, history             show problems, and who changed what\n"
-        "  node list|drain|reboot      manage hosts\n"
-        "  upgrade                     install a new version on all hosts\n"
+        "  node list|drain, upgrade    manage hosts, or install a new version on them\n"
+        "Create a cluster:\n"
+        "  setup, local                set up servers over ssh, or try Muster locally\n"
+        "  login, user add             sign in, or invite a user\n"
+        "  https enable, alert add     get certificates, and be told of problems\n"
+        "  backup target               choose where backups are stored\n"
         "Marathon apps and jobs:\n"
-        "  diff, apply                 preview or apply changes from definition files\n"
-        "  app list|show|logs          inspect apps, and read their logs\n"
-        "  run, job run                start an app, or run a command once\n\n"
-        "All commands: muster help all        One command: muster help app logs\n"
+        "  apply, app list, job run    deploy definition files, list apps, run a job\n\n"
+        "All commands: muster help all        One command: muster help compose up\n"
         "Daemon flags: muster master --help, muster agent --help\n");
 }
 
@@ -143,20 +166,34 @@ static void put_option(const struct cli_option_row *row, struct mu_buf *out)
     wrap(out, row->help, OPTION_INDENT);
 }
 
-/* Append either the guards of the set, with their heading, or its other options. They
- * keep the order of the set, which begins with the common ones. */
-static void put_options(const struct cli_command *command,
+/* The options keep the order of the set, which begins with the common ones. Returns
+ * whether the set has guards, which are left out. */
+static bool put_options(const struct cli_command *command,
                         const enum cli_option *set,
-                        bool wants_guards,
                         struct mu_buf *out)
 {
-    const char *heading = wants_guards ? "\nOptions that skip one guard:\n" : "";
+    bool has_guards = false;
     for (const enum cli_option *o = set; o != NULL && *o != CLI_OPTION_COUNT; o++) {
-        if (cli_option_is_guard(*o) == wants_guards) {
+        if (cli_option_is_guard(*o)) {
+            has_guards = true;
+        } else {
             const struct cli_option_row row = cli_option_row_for(command, *o);
-            (void)mu_buf_puts(out, heading);
-            heading = "";
             put_option(&row, out);
+        }
+    }
+    return has_guards;
+}
+
+void cli_help_guards(struct mu_buf *out)
+{
+    wrap(out,
+         "A guard refuses a risky change. Its error names the option that skips only "
+         "that guard. --force skips several guards, but none that protects data.",
+         0);
+    (void)mu_buf_puts(out, "\nOptions that skip one guard:\n");
+    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
+        if (cli_option_is_guard(o)) {
+            put_option(cli_option_row(o), out);
         }
     }
 }
@@ -184,9 +221,12 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
         wrap(out, command->text, 0);
     }
     (void)mu_buf_puts(out, "\nOptions:\n");
-    put_options(command, command->options, false, out);
-    put_options(command, CLI_OPTIONS(CLI_COMMON), false, out);
-    put_options(command, command->options, true, out);
+    bool has_guards = put_options(command, command->options, out);
+    (void)put_options(command, CLI_OPTIONS(CLI_COMMON), out); /* none is a guard */
+    if (has_guards) {
+        (void)mu_buf_puts(out,
+                          "\nFor the options that skip a guard: muster help guards\n");
+    }
     cli_help_leading(command, out);
 }
 

@@ -11,6 +11,8 @@
 void cli_help_everyday(struct mu_buf *out);
 /* All commands under their headings. */
 void cli_help_all(struct mu_buf *out);
+/* The options that the help of a command leaves out (guards.h). */
+void cli_help_guards(struct mu_buf *out);
 /* One line for each command. If `group` is not "", such as "app",
  * only the commands of that group are listed. */
 void cli_help_list(const char *group, struct mu_buf *out);

@@ -141,13 +141,15 @@ static int find_command(
 
 static int run_help(struct cli_session *s, const char *const *words, size_t count)
 {
-    if (count == 0 || strcmp(words[0], "all") == 0) {
+    if (count == 0 || strcmp(words[0], "all") == 0 || strcmp(words[0], "guards") == 0) {
         struct mu_buf out;
         mu_buf_init(&out, HELP_MAX);
         if (count == 0) {
             cli_help_everyday(&out);
-        } else {
+        } else if (strcmp(words[0], "all") == 0) {
             cli_help_all(&out);
+        } else {
+            cli_help_guards(&out);
         }
         cli_write(s, mu_buf_str(&out), out.len);
         mu_buf_release(&out);

@@ -64,9 +64,8 @@ struct cli_option_row cli_option_row_for(const struct cli_command *command,
     struct cli_option_row row = *cli_option_row(option);
     if ((option == CLI_FORCE || option == VERB_FORCE) &&
         cli_option_is_in(GUARD_DATA_LOSS, command->options)) {
-        row.help =
-            "Cancel running deployments, and skip the guards below that protect no "
-            "data. Prefer the flag that the error names.";
+        row.help = "Cancel running deployments, and skip the guards that protect no "
+                   "data. Prefer the flag that the error names.";
     }
     for (size_t i = 0; i < MU_COUNT_OF(own_helps); i++) {
         if (own_helps[i].option == option &&

@@ -32,7 +32,10 @@ def the_help_fits_on_a_screen():
         for verb in verbs.split("|"):
             says(f"{group} {verb} --help", 0, "Usage:")
     says("help compose", 0, "--project-name")
-    says("help compose up", 0, "--allow-data-loss")
+    says("help compose up", 0, "muster help guards")
+    says("help guards", 0, "--allow-data-loss")
+    check("--allow-data-loss" not in muster("help compose up") and "help guards" not in muster("help compose ps"), "one line stands for a command's guards")
+    check(muster("help all").split("\n\n")[1].startswith("Compose projects:"), "Compose comes first")
     says("help node drain", 0, "Stop all tasks of the host now")
     says("help all", 0, "\nJobs:\n  job run ")
 
