@@ -27,8 +27,6 @@ GUARD_FLAG(GUARD_PULL, "ignore-pull-failures",
            "Keep the current image if a pull fails.")
 GUARD_FLAG(GUARD_PORTS, "allow-closed-ports",
            "Deploy even if no gateway can open a published port.")
-GUARD_FLAG(GUARD_AUTOSCALE, "allow-idle-autoscale",
-           "Accept an autoscaling target that cannot be measured.")
 GUARD_FLAG(GUARD_NETWORK, "allow-partial-network",
            "Move to the private network even if some hosts do not support it.")
 GUARD_FLAG(GUARD_PROJECT_NAME, "rename-project",

@@ -3,10 +3,7 @@
 
 #include <string.h>
 
-#include "cli/command.h"
-#include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/guards.h"
 #include "cli/session.h"
 
 /* plug_port_protocol() decides on the leader. The CLI has no decoded definition, so this
@@ -36,31 +33,19 @@ static bool may_have_http_port(const json_t *app)
     return json_array_size(json_object_get(app, "readinessChecks")) > 0;
 }
 
-int cli_counted_ports_check(struct cli_session *s, const json_t *group)
+void cli_counted_ports_warn(struct cli_session *s, const json_t *group)
 {
     size_t i;
     const json_t *app;
-    bool warns =
-        cli_skips_guard(&s->args, GUARD_AUTOSCALE) || s->mode == CLI_MODE_COMPARE;
-    bool is_refused = false;
     json_array_foreach (json_object_get(group, "apps"), i, app) {
         const json_t *target =
             json_object_get(json_object_get(app, "autoscale"), "requestsPerSecond");
-        if (!json_is_number(target) || may_have_http_port(app)) {
-            continue;
+        if (json_is_number(target) && !may_have_http_port(app)) {
+            cli_hint(s,
+                     "Warning: %s cannot scale by 'requestsPerSecond', because only HTTP "
+                     "ports count requests. Add 'app_protocol: http' to its port, or use "
+                     "'cpuPercent'.",
+                     cli_text(app, "id"));
         }
-        (warns ? cli_hint
-               : cli_error)(s,
-                            "%s%s cannot scale by 'requestsPerSecond', because only HTTP "
-                            "ports count requests. "
-                            "Add 'app_protocol: http' to its port, or use 'cpuPercent'.",
-                            warns ? "Warning: " : "", cli_text(app, "id"));
-        is_refused = !warns;
     }
-    if (is_refused) {
-        cli_hint(s, "Nothing is changed. To deploy without that target working, add "
-                    "--allow-idle-autoscale.");
-        return CLI_FAILED;
-    }
-    return CLI_DONE;
 }

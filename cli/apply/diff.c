@@ -60,7 +60,7 @@ static void print_diff_text(struct cli_applying *a, bool has_same_files)
     cli_review_print_unlisted(a);
     /* A diff only warns. */
     (void)cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
-    (void)cli_counted_ports_check(s, a->sources.stack.group);
+    cli_counted_ports_warn(s, a->sources.stack.group);
     (void)cli_gateways_check(s, a->sources.stack.group, a->diff);
 }
 

@@ -118,10 +118,7 @@ int cli_review_plan(struct cli_applying *a)
     if (!cli_skips_guard(&s->args, GUARD_SECRETS) && check_secrets_exist(a) != CLI_DONE) {
         return CLI_FAILED;
     }
-    status = cli_counted_ports_check(s, a->sources.stack.group);
-    if (status != CLI_DONE) {
-        return status;
-    }
+    cli_counted_ports_warn(s, a->sources.stack.group);
     cli_foreign_paths_warn(a);
     return cli_losses_check(s, &a->sources.stack, a->diff, a->job_diff);
 }

@@ -234,8 +234,7 @@ def a_compose_service_needs_an_http_port_to_scale_by_requests():
         return {"ports": [port], "x-muster": {"autoscale": {"max": 3, "requestsPerSecond": 5}, **own}}
     with project() as p:
         p.answers["/muster/services"] = {"gateway_count": 1}
-        check(p.run("apply --detach", web=service("8100:80")) == 1 and "Add 'app_protocol: http'" in p.said and "--allow-idle-autoscale" in p.said, "a TCP port is refused", p.said)
-        check(p.run("apply --detach --force", web=service("8100:80")) == 0 and "Warning: /shop/web cannot scale" in p.said, "--force only warns", p.said)
+        check(p.run("apply --detach", web=service("8100:80")) == 0 and "Warning: /shop/web cannot scale" in p.said, "a TCP port gets a warning", p.said)
         for counted in service({"target": 80, "published": 8100, "app_protocol": "http"}), service("8100:80", expose=[{"port": "tcp-80", "host": "example.org"}]):
             check(p.run("apply --detach", web=counted) == 0 and "cannot scale" not in p.said, "an HTTP port is accepted", p.said)
 
