@@ -27,8 +27,6 @@ GUARD_FLAG(GUARD_PULL, "ignore-pull-failures",
            "Keep the current image if a pull fails.")
 GUARD_FLAG(GUARD_PORTS, "allow-closed-ports",
            "Deploy even if no gateway can open a published port.")
-GUARD_FLAG(GUARD_NETWORK, "allow-partial-network",
-           "Move to the private network even if some hosts do not support it.")
 GUARD_FLAG(GUARD_PROJECT_NAME, "rename-project",
            "Accept another spelling of the project's name.")
 GUARD_FLAG(GUARD_VOLUME_NAMES, "rename-volumes",

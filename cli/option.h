@@ -189,7 +189,7 @@ enum cli_option {
     GUARD_MANUAL_SETTINGS, GUARD_PROJECT_NAME, GUARD_VOLUME_NAMES, CLI_KEEP_MOUNT_DATA
 #define CLI_RELEASE_GUARDS                                                               \
     CLI_CHANGE_GUARDS, CLI_PLAN_GUARDS, GUARD_SECRETS, GUARD_PLATFORM,                   \
-        GUARD_UNKNOWN_IMAGE, GUARD_PULL, GUARD_PORTS, GUARD_NETWORK, GUARD_FILE_ROLLBACK
+        GUARD_UNKNOWN_IMAGE, GUARD_PULL, GUARD_PORTS, GUARD_FILE_ROLLBACK
 
 bool cli_option_is_in(enum cli_option option, const enum cli_option *list);
 /* True if the option skips one guard: see guards.h. */

@@ -338,6 +338,14 @@ struct network_state {
     bool is_all_filtered; /* each host filters the private ports of the bridge form */
 };
 
+/* Why this row of GET /muster/network cannot run tasks of the network, or NULL. */
+static const char *obstacle_of_host(const json_t *host)
+{
+    const char *own = json_string_value(json_object_get(host, "obstacle"));
+    return own != NULL ? own
+                       : json_string_value(json_object_get(host, "engine_obstacle"));
+}
+
 /* The caller frees `obstacle`. Without a clear response, the command fails. */
 static struct network_state read_network(struct cmp_choice *c)
 {
@@ -355,10 +363,7 @@ static struct network_state read_network(struct cmp_choice *c)
         .has_host = is_ready,
         .is_all_filtered = json_array_size(hosts) > 0};
     json_array_foreach (hosts, index, host) {
-        const char *own = json_string_value(json_object_get(host, "obstacle"));
-        if (own == NULL) {
-            own = json_string_value(json_object_get(host, "engine_obstacle"));
-        }
+        const char *own = obstacle_of_host(host);
         text = text != NULL ? text : own;
         n.has_host |= own == NULL;
         n.is_all_filtered &= json_is_true(json_object_get(host, "filters_ports"));
@@ -379,7 +384,34 @@ static struct network_state read_network(struct cmp_choice *c)
     return n;
 }
 
-static void check_move(struct cmp_choice *c, const char *group, enum stored_form stored)
+/* A host that has volumes of the project and lacks the network, or NULL. The caller frees
+ * it. */
+static char *find_stranded_host(struct cmp_choice *c, const struct cmp_apps *all)
+{
+    size_t i;
+    const json_t *volume;
+    mu_auto_free char *group = cli_encode_app(all->group);
+    mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=%s", group);
+    struct cli_reply r;
+    ask_about_form(c, path, &r);
+    if (c->status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404) {
+        c->status = cli_reply_explain(c->s, &r);
+    }
+    json_auto_t *volumes = json_incref(json_object_get(r.json, "volumes"));
+    cli_reply_release(&r);
+    json_auto_t *hosts = ask_for_list(c, all, "/muster/network", "hosts");
+    json_array_foreach (volumes, i, volume) {
+        const json_t *host = cli_find(hosts, "id", cli_text(volume, "node"));
+        if (!cli_is(volume, "state", "kept") &&
+            (host == NULL || obstacle_of_host(host) != NULL)) {
+            return mu_xstrdup(cli_text(volume, "host"));
+        }
+    }
+    return NULL;
+}
+
+static void
+check_move(struct cmp_choice *c, const struct cmp_apps *all, enum stored_form stored)
 {
     struct cli_session *s = c->s;
     const struct network_state n = read_network(c);
@@ -387,19 +419,24 @@ static void check_move(struct cmp_choice *c, const char *group, enum stored_form
     if (why == NULL || c->status != CLI_DONE) {
         return;
     }
-    /* An instance with a volume stops first, and might not come back. */
-    bool is_risky = stored == STORED_BRIDGE && s->mode == CLI_MODE_DEPLOY &&
-                    !cli_skips_guard(&s->args, GUARD_NETWORK);
-    if (!n.is_absent && !is_risky) {
-        cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", group, why);
+    bool is_guarded = stored == STORED_BRIDGE && s->mode == CLI_MODE_DEPLOY &&
+                      !cli_has(&s->args, CLI_FORCE);
+    /* An instance with a volume stops first, and can start only on the same host. */
+    mu_auto_free char *stranded =
+        is_guarded && n.has_host ? find_stranded_host(c, all) : NULL;
+    if (c->status != CLI_DONE) {
         return;
     }
-    cli_error(s, "%s cannot move into the private network, because %s", group, why);
-    cli_hint(
-        s, "Nothing is changed.%s",
-        n.is_absent
-            ? ""
-            : " If the other hosts can run all services, add --allow-partial-network.");
+    if (!n.is_absent && stranded == NULL && (n.has_host || !is_guarded)) {
+        cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", all->group,
+                 why);
+        return;
+    }
+    cli_error(s, "%s cannot move into the private network, because %s", all->group, why);
+    if (stranded != NULL) {
+        cli_hint(s, "%s has volumes of the project, and lacks the network.", stranded);
+    }
+    cli_hint(s, "Nothing is changed.");
     c->status = CLI_FAILED;
 }
 
@@ -435,7 +472,7 @@ bool cmp_choose_form(void *arg, const struct cmp_apps *all)
         return true;
     }
     if (wanted != NULL) {
-        check_move(c, all->group, stored);
+        check_move(c, all, stored);
         return true;
     }
     if (stored == STORED_BRIDGE) {

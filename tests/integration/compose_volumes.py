@@ -335,8 +335,20 @@ def a_backup_goes_to_the_app_that_has_the_volume():
         check(p.run("diff", c=["w:/w"], d={"volumes": ["/x", "w:/w"], **plain}) == 7 and "lacks the shared volume 'w'" in p.said, "another service owns it", p.said)
 
 
+def only_a_host_with_volumes_must_have_the_network_for_a_move():
+    with project() as p:
+        p.release("diff --network=bridge", a=["v:/v"])
+        hosts = [{"id": "ready"}, {"id": "lacking", "obstacle": "It has no WireGuard."}]
+        p.answers["/muster/network"] = {"is_ready": False, "hosts": hosts}
+        p.rows[0]["node"] = "lacking"
+        p.refuses("one has volumes of the project", "apply --detach --network=private", a=["v:/v"])
+        p.rows[0]["node"] = "ready"
+        check(p.run("apply --detach --network=private", a=["v:/v"]) == 0 and "no WireGuard" in p.said, "another host only gets a warning", p.said)
+
+
 if __name__ == "__main__":
-    cluster.main(volumes_without_a_name_are_persistent, a_relative_volume_of_the_image_is_persistent,
+    cluster.main(only_a_host_with_volumes_must_have_the_network_for_a_move,
+                 volumes_without_a_name_are_persistent, a_relative_volume_of_the_image_is_persistent,
                  shared_volumes_stay_where_they_are, volumes_from_and_jobs_share, absolute_paths_keep_their_host,
                  folders_keep_their_kind, a_directory_of_data_gets_only_tracked_files,
                  apply_stops_before_a_loss, a_backup_goes_to_the_app_that_has_the_volume)
