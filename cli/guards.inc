@@ -11,7 +11,7 @@ GUARD_FLAG(GUARD_MANUAL_SETTINGS, "drop-manual-settings",
            "Remove backups and domains that were added outside the file and conflict "
            "with it.")
 GUARD_FLAG(GUARD_JOB_RUNS, "stop-job-runs",
-           "Stop the active runs of the jobs to delete.")
+           "Stop the active runs of the jobs to delete, instead of waiting for them.")
 GUARD_FLAG(GUARD_EMPTY_VOLUMES, "allow-empty-volumes",
            "Roll back even if deleted volumes are recreated empty.")
 GUARD_FLAG(GUARD_SUBPROJECTS, "allow-subprojects",

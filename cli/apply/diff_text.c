@@ -330,8 +330,10 @@ void cli_diff_print_job_notes(struct cli_session *s, const json_t *job)
         cli_say(s, "    %s", note != NULL ? note : "");
     }
     if (active > 0 && cli_is(job, "action", "delete")) {
-        cli_say(s, "    It has %zu active run%s, which --stop-job-runs stops.", active,
-                plural_s(active));
+        cli_say(s,
+                "    It has %zu active run%s, which the deletion waits for, unless you "
+                "add --stop-job-runs.",
+                active, plural_s(active));
     } else if (active > 0) {
         cli_say(
             s,

@@ -13,6 +13,7 @@
 #include "cli/apply/pauses.h"
 #include "cli/apply/service_diff.h"
 #include "cli/apply/stepwise/sequence.h"
+#include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -140,6 +141,27 @@ static bool may_try_fix(const struct cli_applying *a, const char *deployment)
     return is_paused && a->turn.state != CLI_TURN_ABSENT && !leaves_parts;
 }
 
+/* The leader deletes a job when its run has ended. The stepwise method has no release
+ * that could wait for that, and an older leader refuses the change. */
+static int check_running_jobs(const struct cli_applying *a)
+{
+    size_t i;
+    json_t *job;
+    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
+        if (cli_is(job, "action", "delete") && cli_integer(job, "activeRuns") > 0 &&
+            !cli_skips_guard(&a->s->args, GUARD_JOB_RUNS) &&
+            (a->method == &cli_stepwise || cli_client_is_leader_older(a->s->client))) {
+            cli_error(a->s, "Nothing is changed, because the job %s is running.",
+                      cli_service_name(a->s, cli_text(job, "id")));
+            cli_hint(
+                a->s,
+                "Wait for it to finish, or add --stop-job-runs to stop and delete it.");
+            return CLI_CONFLICT;
+        }
+    }
+    return CLI_DONE;
+}
+
 int cli_review_obstacles(struct cli_applying *a)
 {
     size_t i;
@@ -154,17 +176,5 @@ int cli_review_obstacles(struct cli_applying *a)
             return cli_turn_await(&a->turn, cli_text(app, "deployment"));
         }
     }
-    json_t *job;
-    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
-        if (cli_is(job, "action", "delete") && cli_integer(job, "activeRuns") > 0 &&
-            !cli_skips_guard(&a->s->args, GUARD_JOB_RUNS)) {
-            cli_error(a->s, "Nothing is changed, because the job %s is running.",
-                      cli_service_name(a->s, cli_text(job, "id")));
-            cli_hint(
-                a->s,
-                "Wait for it to finish, or add --stop-job-runs to stop and delete it.");
-            return CLI_CONFLICT;
-        }
-    }
-    return CLI_DONE;
+    return check_running_jobs(a);
 }

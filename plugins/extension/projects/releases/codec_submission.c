@@ -372,12 +372,6 @@ static bool check_absent_jobs(struct submission *s)
                                   is_pruned ? "--prune would delete it"
                                             : "there is no such job");
         }
-        if (is_pruned && plug_number(job, "activeRuns") > 0 &&
-            (s->request.allowed & PLUG_GUARD_JOB_RUNS) == 0 && !s->request.is_dry) {
-            return refuse_release(s, 409,
-                                  "Nothing is changed, because the job %s is running.",
-                                  plug_text(job, "id"));
-        }
     }
     return true;
 }
