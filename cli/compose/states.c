@@ -10,6 +10,7 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
@@ -127,9 +128,21 @@ static int report_no_work(struct verb *v, const char *action)
     return starts ? CLI_NOT_FOUND : CLI_DONE;
 }
 
-/* No `paths` means all. The restarted apps are left out, because `start` would run one
+/* No `paths` means all but the nested projects. */
+static bool
+is_restarted(const struct verb *v, const struct mu_strings *paths, const char *path)
+{
+    if (paths->count > 0) {
+        return plug_is_listed(paths, path);
+    }
+    return strchr(verb_service_name(v, path), '/') == NULL ||
+           cli_skips_guard(&v->s->args, GUARD_SUBPROJECTS);
+}
+
+/* The restarted apps are left out, because `start` would run one
  * that exits quickly a second time. */
-static void list_stopped(const json_t *project,
+static void list_stopped(const struct verb *v,
+                         const json_t *project,
                          const struct mu_strings *paths,
                          struct mu_strings *out)
 {
@@ -137,14 +150,14 @@ static void list_stopped(const json_t *project,
     const json_t *row;
     json_array_foreach (json_object_get(project, "apps"), i, row) {
         if (json_is_true(json_object_get(row, "stopped")) &&
-            (paths->count == 0 || plug_is_listed(paths, cli_text(row, "id")))) {
+            is_restarted(v, paths, cli_text(row, "id"))) {
             mu_strings_add(out, cli_text(row, "id"));
         }
     }
     json_array_foreach (json_object_get(project, "jobs"), i, row) {
         mu_auto_free char *path = verb_job_path(row);
         if (json_is_true(json_object_get(row, "paused")) &&
-            (paths->count == 0 || plug_is_listed(paths, path))) {
+            is_restarted(v, paths, path)) {
             mu_strings_add(out, path);
         }
     }
@@ -161,7 +174,7 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     bool keeps_files = verb_has(v, VERB_KEEP_FILES) || verb_has(v, VERB_FORCE);
     int status = keeps_files ? CLI_DONE : verb_check_unsent(v);
     struct mu_strings stopped = {0};
-    list_stopped(project, apps, &stopped);
+    list_stopped(v, project, apps, &stopped);
     if (status == CLI_DONE) {
         s->has_more_steps = stopped.count > 0;
         status = cli_project_act(s, v->group, "restart", apps);

@@ -233,8 +233,12 @@ def pods_belong_to_a_project_and_its_neighbours_do_not():
         has([(p["environment"]["V"], p["scaling"]["instances"]) for p in c.get("/v2/pods")], [("1", 0), ("1", 1)], "only its own pod goes back and stops")
         c.accepted("POST", "/v2/apps", app("/shop/inner/db", compose={"service": "db"}))
         settle(c)
-        for action in "down", "rollback":
-            check("/shop/inner" in act(c, action, want=409)["message"], "the inner project is named")
+        check("/shop/inner" in act(c, "rollback", want=409)["message"], "the inner project is named")
+        check("shop/inner is left alone" in str(act(c, "down")["kept"]) and counts(c)["inner/db"] == 1, "the inner project keeps running")
+        act(c, "down", allow=["subprojects"])
+        act(c, "start")
+        Repository(c, ".").run("compose -p shop restart", 0)
+        has(counts(c)["inner/db"], 0, "the flag includes it, and a start and a restart leave it alone too")
         c.accepted("DELETE", "/v2/apps/shop/inner/db")  # A service stays one, so a plain app replaces it.
         settle(c)
         c.accepted("POST", "/v2/apps", app("/shop/inner/plain"))

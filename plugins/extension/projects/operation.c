@@ -308,7 +308,8 @@ static void stop_runs(struct prj_operation *o)
     struct mu_pairs runs = {0};
     for (size_t i = 0; i < o->j->survey.jobs.count; i++) {
         const struct job *job = o->j->survey.jobs.v[i].now;
-        if (is_chosen(o, job->task->id) && prj_may_change(&o->viewer, job->id)) {
+        if (is_chosen(o, job->task->id) && prj_may_change(&o->viewer, job->id) &&
+            !prj_order_spares(o->j, &o->order, job->task)) {
             (void)from->jobs->runs(from->scheduler, job->id, NULL, 0, list_active_run,
                                    &runs); /* it may be gone */
         }

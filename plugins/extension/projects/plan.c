@@ -133,9 +133,22 @@ void prj_plan_release(struct prj_plan *plan)
 
 /* ---- subgroups ---- */
 
+static size_t length_of_group(const char *id)
+{
+    return (size_t)(strrchr(id, '/') - id);
+}
+
+bool prj_order_spares(const struct prj_project *j,
+                      const struct prj_order *order,
+                      const struct mu_app *app)
+{
+    return (order->allowed & PLUG_GUARD_SUBPROJECTS) == 0 && order->services.count == 0 &&
+           prj_is_of_compose(app) && length_of_group(app->id) != strlen(j->id);
+}
+
 static int check_direct_member(const char *project, const char *id, struct mu_error *err)
 {
-    size_t len = (size_t)(strrchr(id, '/') - id);
+    size_t len = length_of_group(id);
     if (len == strlen(project)) {
         return 0;
     }
@@ -285,7 +298,13 @@ int prj_plan_switch(const struct prj_project *j,
             (app->instances == 0 && order->action != PRJ_DO_START)) {
             continue;
         }
-        if (order->action == PRJ_DO_START) {
+        if (prj_order_spares(j, order, app)) {
+            mu_auto_free char *inner = mu_xstrndup(app->id, length_of_group(app->id));
+            prj_plan_keep(plan, "project", inner,
+                          mu_xasprintf("The nested project %s is left alone. To include "
+                                       "it, add --allow-subprojects.",
+                                       inner + 1));
+        } else if (order->action == PRJ_DO_START) {
             plan_start(prj_book_member(&j->book, app->id), &j->survey.apps.v[i],
                        named->count > 0, starts_all, plan);
         } else if (order->action == PRJ_DO_RESTART) {
@@ -296,7 +315,8 @@ int prj_plan_switch(const struct prj_project *j,
     }
     for (size_t i = 0; i < j->survey.jobs.count; i++) {
         const struct job *job = j->survey.jobs.v[i].now;
-        if (named->count == 0 || plug_is_listed(named, job->task->id)) {
+        if ((named->count == 0 || plug_is_listed(named, job->task->id)) &&
+            !prj_order_spares(j, order, job->task)) {
             plan_schedule(j, job, order->action, plan);
         }
     }

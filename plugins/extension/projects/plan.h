@@ -82,6 +82,11 @@ int prj_plan_switch(const struct prj_project *j,
 int prj_check_named_services(const struct prj_project *j,
                              const struct mu_strings *ids,
                              struct mu_error *err);
+/* Whether stop, start, restart and down leave this app, or this task of a job, alone,
+ * because it belongs to a nested Compose project. */
+bool prj_order_spares(const struct prj_project *j,
+                      const struct prj_order *order,
+                      const struct mu_app *app);
 /* MU_E_CONFLICT: the plan reaches into a subgroup that its author may not mean. */
 int prj_plan_check_subgroups(const struct prj_project *j,
                              const struct prj_order *order,
