@@ -71,12 +71,10 @@ static const struct {
     {"compose config", "models", 0, local_config},
     {"compose config", "no-consistency", 0, local_config},
     {"compose config", "no-env-resolution", 0, local_config},
-    {"compose config", "no-interpolate", 0, local_config},
     {"compose config", "no-normalize", 0, local_config},
     {"compose config", "no-path-resolution", 0,
      "Leave it out, because relative paths stay relative."},
     {"compose config", "resolve-image-digests", 0, local_config},
-    {"compose config", "variables", 0, local_config},
     {"compose cp", "all", 0,
      "Leave it out, and give a container of 'run' its files through standard input or a "
      "volume."},

@@ -12,6 +12,7 @@
 #include "cli/fields.h"
 #include "cli/output/yaml_text.h"
 #include "cli/translate/compose.h"
+#include "cli/translate/reading/variables.h"
 #include "kit/files.h"
 
 static void
@@ -76,6 +77,78 @@ static void complete_dependencies(json_t *services)
     }
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth */
+static void list_variables(json_t *value, json_t *out)
+{
+    size_t i;
+    const char *key;
+    json_t *child;
+    if (json_is_string(value)) {
+        cmp_variables_list(json_string_value(value), out);
+    }
+    json_array_foreach (value, i, child) {
+        list_variables(child, out);
+    }
+    json_object_foreach (value, key, child) {
+        list_variables(child, out);
+    }
+}
+
+static void print_variable_table(struct cli_session *s, json_t *variables)
+{
+    static const struct cli_column columns[] = {{.title = "NAME"},
+                                                {.title = "REQUIRED"},
+                                                {.title = "DEFAULT VALUE"},
+                                                {.title = "ALTERNATE VALUE"}};
+    const char *name;
+    const json_t *row;
+    struct cli_table t;
+    cli_table_init(&t, columns, MU_COUNT_OF(columns));
+    json_object_foreach (variables, name, row) {
+        cli_table_add(&t, CLI_PLAIN, name);
+        cli_table_add(&t, CLI_PLAIN,
+                      json_is_true(json_object_get(row, "Required")) ? "true" : "false");
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "DefaultValue"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "PresenceValue"));
+    }
+    cli_print_table(s, &t);
+}
+
+/* Docker Compose writes these fields in lower case in YAML. */
+static void lower_variable_fields(json_t *variables)
+{
+    const char *name;
+    const json_t *row;
+    json_object_foreach (variables, name, row) {
+        json_t *lower = json_pack("{sssssssO}", "name", name, "defaultvalue",
+                                  cli_text(row, "DefaultValue"), "presencevalue",
+                                  cli_text(row, "PresenceValue"), "required",
+                                  json_object_get(row, "Required"));
+        (void)json_object_set_new(variables, name, lower);
+    }
+}
+
+static void print_yaml(struct cli_session *s, json_t *value)
+{
+    MU_AUTO_BUF(text, SIZE_MAX / 2);
+    cli_yaml_text(value, &text);
+    cli_write(s, mu_buf_str(&text), text.len);
+}
+
+static void print_variables(struct cli_session *s, json_t *config, const char *format)
+{
+    json_auto_t *variables = json_object();
+    list_variables(config, variables);
+    if (s->wants_json || (format != NULL && strcmp(format, "json") == 0)) {
+        cli_print_json(s, json_incref(variables));
+    } else if (format != NULL) {
+        lower_variable_fields(variables);
+        print_yaml(s, variables);
+    } else {
+        print_variable_table(s, variables);
+    }
+}
+
 static void print_config(struct verb *v, json_t *services)
 {
     struct cli_session *s = v->s;
@@ -87,12 +160,12 @@ static void print_config(struct verb *v, json_t *services)
         verb_has(v, VERB_LIST_VOLUMES) || verb_has(v, VERB_NETWORKS) ||
         verb_has(v, VERB_PROFILES)) {
         print_config_names(v, services);
+    } else if (verb_has(v, VERB_VARIABLES)) {
+        print_variables(s, config, format);
     } else if (s->wants_json || (format != NULL && strcmp(format, "json") == 0)) {
         cli_print_json(s, json_incref(config));
     } else {
-        MU_AUTO_BUF(text, SIZE_MAX / 2);
-        cli_yaml_text(config, &text);
-        cli_write(s, mu_buf_str(&text), text.len);
+        print_yaml(s, config);
     }
 }
 
@@ -110,11 +183,17 @@ static int check_config(struct verb *v)
 int verb_config(struct verb *v)
 {
     struct cli_session *s = v->s;
+    /* A variable may hide a dependency. */
+    if (v->wishes.keeps_variables && v->wishes.service_count > 0) {
+        cli_hint(s, "Warning: With this option, the output covers all services.");
+        v->wishes.service_count = 0;
+    }
     json_auto_t *services = verb_chosen_services(v, true);
     if (!verb_allows(v, VERB_FILE_FORMAT, "yaml, json")) {
         return CLI_USAGE;
     }
-    int status = json_object_size(services) > 0 ? check_config(v) : CLI_DONE;
+    bool can_check = json_object_size(services) > 0 && !v->wishes.keeps_variables;
+    int status = can_check ? check_config(v) : CLI_DONE;
     if (status != CLI_DONE || verb_has(v, VERB_QUIET)) {
         return status;
     }

@@ -131,6 +131,8 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
     v->wishes.folder = cli_value(&s->args, VERB_FOLDER);
     v->wishes.skips_needs = verb_has(v, VERB_NO_DEPS);
     v->wishes.takes_released = verb_has(v, CLI_NO_BUILD) || row->run == verb_build;
+    v->wishes.keeps_variables =
+        verb_has(v, VERB_NO_INTERPOLATE) || verb_has(v, VERB_VARIABLES);
     v->wishes.services = s->args.words.v;
     v->wishes.service_count = (row->traits & TAKES_SERVICES) != 0
                                   ? s->args.words.count

@@ -183,3 +183,7 @@ VERB_FLAG(VERB_ARCHIVE, "archive", 'a', NULL, CLI_NOTHING,
           "Preserve file ownership when copying to this machine.")
 VERB_FLAG(VERB_FOLLOW_LINK, "follow-link", 'L', NULL, CLI_NOTHING,
           "Follow SOURCE if it is a symlink.")
+VERB_FLAG(VERB_NO_INTERPOLATE, "no-interpolate", 0, NULL, CLI_NOTHING,
+          "Leave variables and 'env_file' as they are written, and print the services of all profiles.")
+VERB_FLAG(VERB_VARIABLES, "variables", 0, NULL, CLI_NOTHING,
+          "Print only the variables that the files use, with their defaults.")

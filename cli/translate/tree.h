@@ -83,6 +83,9 @@ struct cmp_run {
     /* A gap is an unset variable without a default, or a missing environment file. */
     size_t gap_count;
     bool tolerates_gaps; /* they are no errors */
+    /* Values are not interpolated, and one with a variable keeps its written form. No
+     * `env_file` is read, and all profiles are on. */
+    bool keeps_variables;
 };
 
 struct cmp_node {

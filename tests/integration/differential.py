@@ -102,7 +102,7 @@ def main(words):
         return "--record needs COMPOSE_PEER."
     names = chosen or sorted(path.name for path in FOLDER.iterdir() if path.is_dir() and path.name != "image")
     names = [name for name in names if is_recorded(name) or (PEER and not records)]
-    names.sort(key=lambda name: name not in ("sequences", "verbs"))  # the longest projects begin first
+    names.sort(key=lambda name: name not in ("sequences", "verbs", "more-verbs"))  # the longest projects begin first
     seeds = range(int(os.environ.get("SEEDS", 30))) if PEER and not records else RECORDED_SEEDS
     prepare_host()
     plain_container()

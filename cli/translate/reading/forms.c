@@ -45,6 +45,12 @@ static char *cut_at(char *text, char separator)
     return at;
 }
 
+/* The form of such a scalar is known only after the interpolation. */
+static bool awaits_variable(const struct cmp_run *r, const struct cmp_node *n)
+{
+    return r->keeps_variables && strchr(n->text, '$') != NULL;
+}
+
 /* ---- short forms ---- */
 
 /* [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]. A range gives an entry for each port. */
@@ -334,6 +340,10 @@ static const char *settle_hosts(struct cmp_run *r, struct cmp_node *n)
         }
         CMP_EACH(given, host)
         {
+            if (host->key == NULL && awaits_variable(r, given)) {
+                cmp_append(list, cmp_copy(r, given));
+                continue;
+            }
             char *name =
                 mu_arena_strdup(&r->arena, host->key != NULL ? host->key : given->text);
             char *address = host->key != NULL
@@ -435,7 +445,8 @@ settle_entries(struct cmp_run *r, const struct cmp_key *row, struct cmp_node *n)
     struct cmp_node *list = cmp_new(r, CLI_NODE_LIST, n);
     CMP_EACH(child, n)
     {
-        if (child->kind == CLI_NODE_SCALAR && is_row(row, CMP_SERVICE "ports")) {
+        if (child->kind == CLI_NODE_SCALAR && is_row(row, CMP_SERVICE "ports") &&
+            !awaits_variable(r, child)) {
             add_short_ports(r, child, list);
         } else {
             cmp_append(list, cmp_copy(r, child));
@@ -447,11 +458,20 @@ settle_entries(struct cmp_run *r, const struct cmp_key *row, struct cmp_node *n)
     cmp_become(n, list);
     CMP_EACH(entry, n)
     {
-        if (settle_map(r, row, entry) != NULL) {
+        bool stays_short =
+            awaits_variable(r, entry) && !is_row(row, CMP_SERVICE "env_file");
+        if (!stays_short && settle_map(r, row, entry) != NULL) {
             return "a list of maps or of their short forms";
         }
     }
     return NULL;
+}
+
+/* Whether the long form of a scalar is the same for each value of its variables. */
+static bool splits_without_variables(const struct cmp_key *row)
+{
+    return row->form == CMP_MAP || row->form == CMP_ENTRIES || row->form == CMP_TEXTS ||
+           row->form == CMP_TEST;
 }
 
 static void settle_value(struct cmp_run *r, const struct cmp_key *row, struct cmp_node *n)
@@ -463,7 +483,8 @@ static void settle_value(struct cmp_run *r, const struct cmp_key *row, struct cm
     if (n->resets) {
         cmp_become(n, cmp_new(r, CLI_NODE_NULL, n));
     }
-    if (n->kind == CLI_NODE_NULL) {
+    if (n->kind == CLI_NODE_NULL ||
+        (awaits_variable(r, n) && !splits_without_variables(row))) {
         return;
     }
     if (is_row(row, CMP_SERVICE "x-muster") || is_row(row, "volumes.*.x-muster")) {

@@ -195,6 +195,20 @@ static void interpolate_around_gaps(struct file_set *f, struct cmp_node *section
     }
 }
 
+/* These values decide which files are read. */
+static void interpolate_file_names(struct file_set *f, struct cmp_node *document)
+{
+    if (cmp_get(document, "include") != NULL) {
+        interpolate_tree(f, cmp_get(document, "include"));
+    }
+    CMP_EACH(service, cmp_get(document, "services"))
+    {
+        if (cmp_get(service, "extends") != NULL) {
+            interpolate_tree(f, cmp_get(service, "extends"));
+        }
+    }
+}
+
 static bool settle_document(struct file_set *f, struct cmp_node *document)
 {
     /* In a copy, because a setting with a gap is dropped below. */
@@ -203,7 +217,9 @@ static bool settle_document(struct file_set *f, struct cmp_node *document)
         interpolate_tree(f, whole);
         cmp_references_check(f->r, whole);
     }
-    if (f->r->tolerates_gaps) {
+    if (f->r->keeps_variables) {
+        interpolate_file_names(f, document);
+    } else if (f->r->tolerates_gaps) {
         CMP_EACH(section, document)
         {
             interpolate_around_gaps(f, section);
@@ -450,7 +466,9 @@ static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *doc
         cmp_remove(document, include);
         merge_document(f->r, root, document, &reason);
     }
-    take_from_scope(f, root);
+    if (!f->r->keeps_variables) {
+        take_from_scope(f, root);
+    }
     return root;
 }
 
@@ -770,6 +788,9 @@ static void choose_services(struct file_set *f,
             cmp_put_text(f->r, project->profiles, profile->text, "");
         }
         record_env_files(f->r, cmp_get(service, "env_file"));
+        if (f->r->keeps_variables) {
+            continue;
+        }
         if (is_active(service, mu_buf_str(&active))) {
             read_pair_files(f, service, "env_file", "environment");
             read_pair_files(f, service, "label_file", "labels");
@@ -834,6 +855,7 @@ bool cmp_project_read(struct cmp_run *r,
     /* Not earlier, because a gap in the name or in --env-file may select another project.
      */
     r->tolerates_gaps = request->wishes.has_gaps != NULL;
+    r->keeps_variables = request->wishes.keeps_variables;
     r->client_variables = request->wishes.client_variables;
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {

@@ -13,11 +13,12 @@ struct cmp_project;
 
 /* What `muster compose` asks beyond `muster apply`. It borrows all members. */
 struct cmp_wishes {
-    const char *folder; /* the project's; NULL: that of the first file */
-    json_t *inputs;     /* as for cli_compose_read() */
-    bool only_reads;    /* the result is that of wishes/outline.h */
-    bool may_lack_file; /* with only_reads: the result is then an empty object */
-    bool skips_images;  /* no image is built, pulled or inspected */
+    const char *folder;   /* the project's; NULL: that of the first file */
+    json_t *inputs;       /* as for cli_compose_read() */
+    bool only_reads;      /* the result is that of wishes/outline.h */
+    bool may_lack_file;   /* with only_reads: the result is then an empty object */
+    bool keeps_variables; /* with only_reads: see struct cmp_run */
+    bool skips_images;    /* no image is built, pulled or inspected */
     /* Only for a verb that deploys nothing, or else NULL. The settings are left out that
      * lack a variable or an environment file, and *has_gaps tells whether there are any.
      */

@@ -235,6 +235,41 @@ void cmp_interpolate(struct cmp_run *r, const struct cmp_scope *scope, struct cm
     mu_buf_release(&x.out);
 }
 
+/* `s` follows the name, and `end` is the closing brace. The first default counts. */
+static void describe_variable(const char *s, const char *end, json_t *row)
+{
+    s += *s == ':';
+    const char *field = *s == '-' ? "DefaultValue" : "PresenceValue";
+    if (*s == '?') {
+        (void)json_object_set_new(row, "Required", json_true());
+    } else if ((*s == '-' || *s == '+') &&
+               json_string_length(json_object_get(row, field)) == 0) {
+        (void)json_object_set_new(row, field, json_stringn(s + 1, (size_t)(end - s - 1)));
+    }
+}
+
+void cmp_variables_list(const char *text, json_t *out)
+{
+    const char *end = text + strlen(text);
+    for (const char *s = text; (s = strchr(s, '$')) != NULL;) {
+        const char *close = s[1] == '{' ? closing_brace(s + 1, end) : NULL;
+        const char *name = s + 1 + (close != NULL);
+        size_t len = variable_length(name);
+        /* The search goes on behind the name, because a default may have variables too.
+         */
+        s = s[1] == '$' ? s + 2 : name + len;
+        if (len > 0 && json_object_getn(out, name, len) == NULL) {
+            (void)json_object_setn_new(out, name, len,
+                                       json_pack("{s:s%, s:s, s:s, s:b}", "Name", name,
+                                                 len, "DefaultValue", "", "PresenceValue",
+                                                 "", "Required", false));
+        }
+        if (len > 0 && close != NULL) {
+            describe_variable(s, close, json_object_getn(out, name, len));
+        }
+    }
+}
+
 /* ---- files of variables ---- */
 
 struct env_reader {

@@ -27,6 +27,9 @@ void cmp_note_local(struct cmp_run *r, const char *name);
 void cmp_interpolate(struct cmp_run *r,
                      const struct cmp_scope *scope,
                      struct cmp_node *n);
+/* Add each variable of the text to the object `out`, under its name and with the fields
+ * of `docker compose config --variables --format json`. */
+void cmp_variables_list(const char *text, json_t *out);
 /* Put the NAME=VALUE lines of a file into scope->map. With is_raw, quotes and variables
  * in values mean nothing. `at` is the value that names the file, or NULL. */
 void cmp_env_file_read(struct cmp_run *r,

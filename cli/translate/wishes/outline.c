@@ -27,6 +27,9 @@ static void put_doubling_dollars(struct mu_buf *out, const char *text, const cha
 /* The variables are filled in, and must not be so a second time. Stored ones remain. */
 static json_t *text_without_variables(struct cmp_run *r, const char *text)
 {
+    if (r->keeps_variables) {
+        return json_string(text);
+    }
     MU_AUTO_BUF(out, CMP_MEMORY_MAX);
     struct plug_reference ref;
     for (; cmp_reference_find(r, text, &ref); text = ref.end) {
@@ -42,8 +45,18 @@ static const char *seen_from_project(const struct outlining *o, const struct cmp
 {
     struct mu_arena *arena = &o->r->arena;
     const char *from = mu_arena_printf(arena, "%s/", cmp_absolute(o->r, n->folder));
-    if (strchr("/~", n->text[0]) != NULL || strchr(n->text, ':') != NULL ||
-        strcmp(from, o->folder) == 0) {
+    bool is_remote = n->text[0] != '.' && strchr(n->text, ':') != NULL;
+    if (strchr("/~", n->text[0]) != NULL || strcmp(from, o->folder) == 0) {
+        return n->text;
+    }
+    if (o->r->keeps_variables && n->text[0] == '$') {
+        cmp_warn(o->r, n,
+                 "If this value is a relative path, it begins in %s, which the output "
+                 "does not say.",
+                 from);
+        return n->text;
+    }
+    if (is_remote) {
         return n->text;
     }
     size_t common = 0;
@@ -63,7 +76,8 @@ static json_t *outline_scalar(const struct outlining *o,
                               const struct cmp_node *n)
 {
     static const char *const paths[] = {CMP_SERVICE "build.context", "secrets.*.file",
-                                        "configs.*.file"};
+                                        "configs.*.file", CMP_SERVICE "env_file.path",
+                                        CMP_SERVICE "label_file"};
     double number = 0;
     bool is_number = mu_parse_double(n->text, &number, NULL) == 0;
     if (row == NULL || row->form == CMP_ANY) {
@@ -72,7 +86,7 @@ static json_t *outline_scalar(const struct outlining *o,
                    ? text_without_variables(o->r, n->text)
                    : cmp_json_merge(NULL, n);
     }
-    if (row->form == CMP_FLAG) {
+    if (row->form == CMP_FLAG && strchr(n->text, '$') == NULL) {
         return json_boolean(n->text[0] == 't');
     }
     if (is_number && (row->form == CMP_WHOLE || row->form == CMP_NUMBER)) {
@@ -91,17 +105,42 @@ static json_t *outline_scalar(const struct outlining *o,
     bool is_path = plug_is_among(row->path, paths, MU_COUNT_OF(paths)) ||
                    (strcmp(row->path, CMP_SERVICE "volumes.source") == 0 &&
                     cmp_is(parent, "type", "bind"));
+    /* Only a mount with a variable still has the short form. */
+    is_path |=
+        strcmp(row->path, CMP_SERVICE "volumes") == 0 && strchr(".$", n->text[0]) != NULL;
     return text_without_variables(o->r, is_path ? seen_from_project(o, n) : n->text);
 }
 
 /* The pairs of these files are in `environment` and `labels`. */
-static bool is_resolved(const struct cmp_key *row, const struct cmp_node *n)
+static bool
+is_resolved(const struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *n)
 {
-    static const char *const paths[] = {CMP_SERVICE "env_file", CMP_SERVICE "label_file",
-                                        "version", "name"};
+    static const char *const files[] = {CMP_SERVICE "env_file", CMP_SERVICE "label_file"};
+    static const char *const paths[] = {"version", "name"};
     return row != NULL &&
            (plug_is_among(row->path, paths, MU_COUNT_OF(paths)) ||
+            (!r->keeps_variables &&
+             plug_is_among(row->path, files, MU_COUNT_OF(files))) ||
             (row->form == CMP_PAIRS && n->kind == CLI_NODE_MAP && n->count == 0));
+}
+
+/* No key of a map is interpolated, so a list with a variable in a key stays a list.
+ * Returns NULL for any other map. */
+static json_t *outline_as_list(const struct cmp_node *map)
+{
+    bool has_variable = false;
+    json_auto_t *list = json_array();
+    CMP_EACH(pair, map)
+    {
+        if (pair->count > 0) {
+            return NULL;
+        }
+        has_variable |= strchr(pair->key, '$') != NULL;
+        (void)json_array_append_new(
+            list, json_sprintf("%s%s%s", pair->key,
+                               pair->kind == CLI_NODE_SCALAR ? "=" : "", pair->text));
+    }
+    return has_variable ? json_incref(list) : NULL;
 }
 
 /* `row` is NULL at the top, where `parent` is NULL too, and in an extension. */
@@ -114,7 +153,13 @@ static json_t *outline_node(const struct outlining *o,
     if (n->kind <= CLI_NODE_SCALAR) {
         return n->kind == CLI_NODE_NULL ? json_null() : outline_scalar(o, row, parent, n);
     }
-    json_t *out = n->kind == CLI_NODE_MAP ? json_object() : json_array();
+    bool may_be_list = o->r->keeps_variables && n->kind == CLI_NODE_MAP && row != NULL &&
+                       (row->form == CMP_PAIRS || row->form == CMP_NAMED);
+    json_t *out = may_be_list ? outline_as_list(n) : NULL;
+    if (out != NULL) {
+        return out;
+    }
+    out = n->kind == CLI_NODE_MAP ? json_object() : json_array();
     bool has_rows =
         row != NULL ? row->form != CMP_PAIRS && row->form != CMP_ANY : parent == NULL;
     CMP_EACH(child, n)
@@ -125,7 +170,7 @@ static json_t *outline_node(const struct outlining *o,
         }
         const struct cmp_key *below = has_rows ? cmp_key_find(row, child->key) : row;
         bool is_internal = has_rows && below == NULL && !cmp_begins(child->key, "x-");
-        if (!is_internal && !is_resolved(below, child)) {
+        if (!is_internal && !is_resolved(o->r, below, child)) {
             cmp_json_set(out, child->key, outline_node(o, below, n, child));
         }
     }
