@@ -90,8 +90,6 @@ static const struct {
      "Name the file in the service's 'env_file', or pass each variable with -e."},
     {"compose run", "publish", 'p', no_ports},
     {"compose run", "quiet", 'q', "Write 'muster compose --progress quiet run'."},
-    {"compose run", "remove-orphans", 0,
-     "Leave it out, and remove orphans with 'muster compose up -d --remove-orphans'."},
     {"compose run", "service-ports", 'P', no_ports},
     {"compose run", "use-aliases", 0,
      "Deploy the service with 'up' if others must reach it by its name."},

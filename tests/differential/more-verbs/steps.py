@@ -4,6 +4,8 @@ import re
 
 from cluster import check
 
+SMALL = "-p verbs-small -f small.yaml"
+
 
 def see(p, key, line, pattern=None):
     """Report the exit status, and the parts of the output that match the pattern."""
@@ -30,5 +32,14 @@ def variables(p):
     (p.dir / ".env").unlink()
 
 
+def orphans(p):
+    p.started.add("verbs-small")
+    see(p, "small.up", f"{SMALL} up -d")
+    p.write("small.yaml", re.sub(r"  spare:.*\n", "", (p.dir / "small.yaml").read_text()))
+    see(p, "run --remove-orphans", f"{SMALL} run --rm --remove-orphans other false")
+    see(p, "run --remove-orphans", "-p verbs-small ps --services", r"\w+")
+
+
 def run(p):
     variables(p)
+    orphans(p)
