@@ -286,6 +286,7 @@ cli_sources = files(
     'compose/stored.c',
     'compose/variables.c',
     'compose/unsent.c',
+    'compose/local_images.c',
     'compose/up.c',
     'compose/version.c',
     'volumes/backups.c',

@@ -6,8 +6,6 @@
 #include "base/alloc.h"
 
 static const char redeploy[] = "Run 'muster compose up -d' after each change.";
-static const char no_push[] = "Leave it out, because 'up' uploads built images to the "
-                              "cluster, or publish them with 'docker compose push'.";
 static const char no_create[] = "Prepare the images with 'muster compose pull' and "
                                 "'build', and let 'up' create the containers.";
 static const char local_config[] = "Use 'docker compose config', which needs no cluster.";
@@ -37,7 +35,6 @@ static const struct {
     {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
               "visitors out."},
     {"publish", "Use 'docker compose publish', which needs no cluster."},
-    {"push", no_push},
     {"stats", "Use 'muster app stats PROJECT', which shows the use of CPU and memory."},
     {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
@@ -60,10 +57,7 @@ static const struct {
     {"compose build", "print", 0,
      "Use 'docker compose build --print', which needs no cluster."},
     {"compose build", "provenance", 0, local_build},
-    {"compose build", "push", 0, no_push},
     {"compose build", "sbom", 0, local_build},
-    {"compose build", "ssh", 0,
-     "Write 'ssh: [default]' below 'build' in the Compose file."},
     {"compose config", "environment", 0, local_config},
     {"compose config", "hash", 0,
      "Use 'muster compose diff' to see which services have changed."},
@@ -78,7 +72,6 @@ static const struct {
     {"compose cp", "all", 0,
      "Leave it out, and give a container of 'run' its files through standard input or a "
      "volume."},
-    {"compose down", "rmi", 0, "Leave it out, because a rollback may need the images."},
     {"compose exec", "privileged", 0,
      "Use '--user root', or 'muster compose run --cap-add NAME'."},
     {"compose ps", "orphans", 0,

@@ -13,6 +13,7 @@
 #include "cli/compose/images.h"
 #include "cli/compose/import_data.h"
 #include "cli/compose/lists.h"
+#include "cli/compose/local_images.h"
 #include "cli/compose/logs.h"
 #include "cli/compose/maintenance.h"
 #include "cli/compose/port.h"
@@ -72,6 +73,7 @@ static const struct verb_row {
     {"import-data", verb_import_data, NEEDS_FILE | TAKES_SERVICES},
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS},
+    {"push", verb_push, NEEDS_FILE | TAKES_SERVICES | REPORTS | HAS_DRY_RUN},
     {"variables", verb_variables, NEEDS_PROJECT | HAS_JSON},
     {"logout", verb_logout, NEEDS_PROJECT},
     {"cp", verb_copy, NEEDS_PROJECT},
@@ -102,6 +104,7 @@ static int take_common_flags(struct verb *v, const struct verb_row *row)
     }
     if (!verb_allows(v, VERB_ANSI, "auto, always, never") ||
         !verb_allows(v, VERB_PROGRESS, "auto, tty, plain, quiet") ||
+        !verb_allows(v, VERB_RMI, "local, all") ||
         !verb_allows(v, VERB_PULL, "always, missing, if_not_present, never, policy")) {
         return CLI_USAGE;
     }
@@ -144,13 +147,14 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
          verb_variable(v, "COMPOSE_FILE") != NULL);
     /* A missing .env may name another project, or mark a volume as external. */
     bool deletes_data = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT) ||
-                        row->run == verb_restore;
+                        verb_has(v, VERB_RMI) || row->run == verb_restore;
     if ((row->traits & NEEDS_FILE) != NEEDS_FILE && !deletes_data) {
         v->wishes.has_gaps = &v->has_gaps;
     }
+    bool needs_file = (row->traits & NEEDS_FILE) == NEEDS_FILE || verb_has(v, VERB_RMI);
+    v->wishes.may_lack_file &= !needs_file;
     if ((row->traits & NEEDS_PROJECT) != 0) {
-        status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
-                                   row->run == verb_config);
+        status = verb_find_project(v, needs_file, row->run == verb_config);
     }
     /* The verbs that need the file check the name when they translate it. */
     if (status == CLI_DONE && v->outline != NULL &&

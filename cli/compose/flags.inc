@@ -187,3 +187,11 @@ VERB_FLAG(VERB_NO_INTERPOLATE, "no-interpolate", 0, NULL, CLI_NOTHING,
           "Leave variables and 'env_file' as they are written, and print the services of all profiles.")
 VERB_FLAG(VERB_VARIABLES, "variables", 0, NULL, CLI_NOTHING,
           "Print only the variables that the files use, with their defaults.")
+VERB_FLAG(VERB_PUSH, "push", 0, NULL, CLI_NOTHING,
+          "Afterwards push the images as 'push' does.")
+VERB_FLAG(VERB_SSH, "ssh", 0, "ID[=PATH]", CLI_TEXT,
+          "Give the builds an SSH agent or key, such as 'default'. Can be repeated.")
+VERB_FLAG(VERB_PUSH_MAY_FAIL, "ignore-push-failures", 0, NULL, CLI_NOTHING,
+          "Succeed even if a push fails.")
+VERB_FLAG(VERB_RMI, "rmi", 0, "WHICH", CLI_TEXT,
+          "Also remove images from this machine. local: those that were built without an 'image' name. all: those of all services. The cluster keeps its copies.")

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/local_images.h"
 #include "cli/connection/addresses.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
@@ -211,6 +212,9 @@ static json_t *options_of_build_verb(struct verb *v)
     if (verb_has(v, VERB_PULL_BASE)) {
         (void)json_array_append_new(options, json_string(CLI_PULL_OPTION));
     }
+    for (size_t i = 0; (text = verb_value_at(v, VERB_SSH, i)) != NULL; i++) {
+        (void)json_array_append_new(options, json_sprintf("--ssh=%s", text));
+    }
     for (size_t i = 0; (text = verb_value_at(v, VERB_BUILD_ARG, i)) != NULL; i++) {
         const char *pair = verb_variable(v, text);
         if (pair != NULL) {
@@ -251,5 +255,6 @@ int verb_build(struct verb *v)
     cli_stack_release(&stack);
     cli_images_release(&images);
     MU_VEC_RELEASE(&names);
-    return status;
+    return status == CLI_DONE && verb_has(v, VERB_PUSH) ? verb_push_services(v, chosen)
+                                                        : status;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/local_images.h"
 #include "cli/compose/removal.h"
 #include "cli/compose/selection.h"
 #include "cli/compose/unsent.h"
@@ -328,7 +329,7 @@ int verb_act(struct verb *v, const char *action, const struct mu_strings *apps)
     return status != CLI_DONE ? status : cli_project_act(v->s, v->group, action, apps);
 }
 
-int verb_down(struct verb *v)
+static int take_down(struct verb *v)
 {
     if (!verb_has(v, VERB_REMOVE_PROJECT)) {
         return change_state(v, verb_has(v, VERB_VOLUMES) ? "remove" : "down");
@@ -339,6 +340,15 @@ int verb_down(struct verb *v)
         return CLI_USAGE;
     }
     return verb_act(v, "delete", NULL);
+}
+
+int verb_down(struct verb *v)
+{
+    int status = take_down(v);
+    if (status == CLI_DONE && verb_has(v, VERB_RMI)) {
+        verb_remove_local_images(v);
+    }
+    return status;
 }
 
 int verb_stop(struct verb *v)

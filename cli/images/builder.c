@@ -521,6 +521,32 @@ int cli_builder_save(struct cli_session *s, const char *id, int fd)
                               .doing = "Saving the image", .words = words, .out_fd = fd});
 }
 
+int cli_builder_tag(struct cli_session *s,
+                    const char *id,
+                    const char *name,
+                    const char *marks)
+{
+    mu_auto_free char *mark = plug_mark_of_name(name);
+    mu_auto_free char *marked = mu_xasprintf("%s%s", marks, mark);
+    const char *const names[] = {marked, name};
+    int status = CLI_DONE;
+    for (size_t i = 0; status == CLI_DONE && i < MU_COUNT_OF(names); i++) {
+        json_auto_t *words = json_pack("[ssss]", "tag", "--", id, names[i]);
+        status = run_builder(s, &(struct builder_run){.doing = "Naming the image",
+                                                      .words = words,
+                                                      .out_fd = -1});
+    }
+    return status;
+}
+
+int cli_builder_push(struct cli_session *s, const char *name)
+{
+    mu_auto_free char *doing = mu_xasprintf("Pushing %s", name);
+    json_auto_t *words = json_pack("[sss]", "push", "--", name);
+    return run_builder(
+        s, &(struct builder_run){.doing = doing, .words = words, .out_fd = -1});
+}
+
 /* The file has no name, so it goes with the process. /tmp is often in memory. */
 int cli_builder_open_file(struct cli_session *s)
 {

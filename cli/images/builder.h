@@ -30,6 +30,13 @@ char *cli_builder_try(struct cli_session *s, const char *doing, json_t *words);
 int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out);
 /* The same without errors. Returns NULL if the engine lacks the image. */
 json_t *cli_builder_find(struct cli_session *s, const char *image);
+/* Give the image another name, with the mark of a build in the repository `marks`. */
+int cli_builder_tag(struct cli_session *s,
+                    const char *id,
+                    const char *name,
+                    const char *marks);
+/* Push the image to the registry in its name. */
+int cli_builder_push(struct cli_session *s, const char *name);
 /* Return a temporary file with space for an image, or -1. */
 int cli_builder_open_file(struct cli_session *s);
 /* Write the image's archive to the file. */

@@ -591,6 +591,16 @@ int cli_builds_choose(struct cli_session *s,
     if (status == CLI_DONE) {
         name_changed_bases(s, b, cli_text(wish, "path"), &h);
     }
+    /* Services with the same build share one run of the builder, which has set only the
+     * first one's name. A push of another `image` would send an older build. */
+    if (status == CLI_DONE && out->local != NULL && out->local == b->local &&
+        json_object_get(wish, "otherwise") != NULL &&
+        !cli_is(b->wish, "tag", cli_text(wish, "tag"))) {
+        mu_auto_free char *marks =
+            mu_xasprintf(PLUG_PUSHED_HOST "%s" PLUG_BUILT_SUFFIX, cli_text(wish, "path"));
+        status =
+            cli_builder_tag(s, cli_text(out->local, "id"), cli_text(wish, "tag"), marks);
+    }
     out->inputs = b->digest;
     out->bases = b->bases;
     return status;

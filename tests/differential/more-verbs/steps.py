@@ -1,8 +1,10 @@
 """As ../verbs, for the verbs that need a project of their own."""
 import json
 import re
+import shutil
 
 from cluster import check
+from registry import Registry
 
 SMALL = "-p verbs-small -f small.yaml"
 
@@ -40,6 +42,38 @@ def orphans(p):
     see(p, "run --remove-orphans", "-p verbs-small ps --services", r"\w+")
 
 
+def built_images(p):
+    project = "-p verbs-built -f built.yaml --env-file built.env"
+    p.started.add("verbs-built")
+    p.write("built/Dockerfile", "FROM probe\nARG WORD\nRUN echo verbs $WORD >/word\n")
+    with Registry(has_password=False) as registry:
+        stored = registry.dir / "data/docker/registry/v2/repositories"
+
+        def pushes(line):
+            shutil.rmtree(stored, ignore_errors=True)
+            see(p, line, f"{project} {line}")
+            p.say(line, sorted(path.name for path in stored.glob("*")))
+
+        def names(key):
+            p.command("docker", "images", "--format={{.Repository}}")
+            p.say(key, sorted(set(re.findall(r"(?m)verbs-(built-unnamed|first)$", p.said))))
+
+        p.write("built.env", f"REGISTRY={registry.host}\n")
+        for line in "push", "push --ignore-push-failures", "build", "push unnamed", "push first", "push -q --include-deps first", "build --push":
+            pushes(line)
+        if p.c:  # this dry run asks the registry under Docker Compose
+            shutil.rmtree(stored)
+            check(p.compose(*project.split(), "push", "--dry-run") == 0 and not stored.exists(), "a dry run pushes nothing", p.said)
+        if p.c:  # the tests' builder has no --ssh, but its error shows that it got the option
+            check(p.compose(*project.split(), "build", "--ssh", "default") == 1 and "--ssh" in p.said.partition("docker build")[2], "the builder gets --ssh", p.said)
+        see(p, "built.up", f"{project} up -d")
+    p.command("docker", "rmi", f"{registry.host}/verbs-second")  # of two names for one image, Docker Compose may remove only one
+    for line in "down --rmi some", "down --rmi all --dry-run", "down --rmi local", "down --rmi all":
+        see(p, line, f"{project} {line}")
+        names(line)
+
+
 def run(p):
     variables(p)
     orphans(p)
+    built_images(p)
