@@ -112,7 +112,7 @@ static bool is_spelled(const char *name, size_t len, const char *whole)
 
 const char *cli_advice_for_option(const char *command, const char *name, size_t len)
 {
-    /* Each verb of Docker Compose has this option. */
+    /* Each verb of Docker Compose has this option, and Muster's own verbs may lack it. */
     if (strncmp(command, "compose ", strlen("compose ")) == 0 &&
         is_spelled(name, len, "dry-run")) {
         return "Leave it out, or use 'muster compose diff' to see what a deploy would "

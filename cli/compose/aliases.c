@@ -142,6 +142,16 @@ int verb_scale(struct verb *v)
     for (size_t i = 0; status == CLI_DONE && i < v->s->args.words.count; i++) {
         status = parse_replicas(v, project, v->s->args.words.v[i], wanted);
     }
+    if (status == CLI_DONE && verb_has(v, CLI_DRY_RUN)) {
+        const char *id;
+        const json_t *count;
+        json_object_foreach (wanted, id, count) {
+            status = verb_say_undone(v, verb_service_name(v, id),
+                                     mu_arena_printf(&v->texts.arena, "scale to %d",
+                                                     (int)json_integer_value(count)));
+        }
+        return status;
+    }
     /* `up -d` exits while its release still locks the services. */
     if (status == CLI_DONE && !cli_skips_guard(&v->s->args, GUARD_DEPLOYMENTS)) {
         status = cli_project_await_release(v->s, v->group);

@@ -447,6 +447,11 @@ int verb_copy(struct verb *v)
     if (status != CLI_DONE) {
         return status;
     }
+    if (verb_has(v, CLI_DRY_RUN)) {
+        return verb_say_undone(
+            v, service,
+            mu_arena_printf(&v->texts.arena, "copy %s to %s", words[0], words[1]));
+    }
     status = strcmp(local, "-") == 0 ? copy_with_archive(v, w) : copy_with_tasks(v, &w);
     /* Under Docker Compose, the files would last until the container is recreated. */
     mu_auto_free char *path = mu_xasprintf("/%s", w.inner + strspn(w.inner, "/"));

@@ -26,6 +26,9 @@ int verb_exec(struct verb *v)
     if (status != CLI_DONE) {
         return status;
     }
+    if (verb_has(v, CLI_DRY_RUN)) {
+        return verb_say_undone(v, s->args.words.v[0], "run the command");
+    }
     MU_AUTO_BUF(more, SIZE_MAX / 2);
     const char *text;
     add_exec_parameter(&more, "user", cli_value(&s->args, VERB_USER));

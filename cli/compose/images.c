@@ -101,7 +101,7 @@ static int pull_base_images(struct verb *v, json_t *chosen, json_t *out)
     const json_t *service;
     struct cli_images images = {0};
     int status = CLI_DONE;
-    if (verb_has(v, VERB_NO_BUILDABLE)) {
+    if (verb_has(v, VERB_NO_BUILDABLE) || verb_has(v, CLI_DRY_RUN)) {
         return CLI_DONE;
     }
     json_object_foreach (chosen, name, service) {
@@ -164,11 +164,14 @@ int verb_pull(struct verb *v)
                         : "skipped");
         } else if (has_own_login(service)) {
             cli_pulls_warn_of_credentials(v->s, app);
+        } else if (verb_has(v, CLI_DRY_RUN)) {
+            status = verb_say_undone(v, name,
+                                     mu_arena_printf(&v->texts.arena, "pull %s", image));
         } else {
             MU_VEC_PUSH(&p.all, q);
         }
     }
-    status = cli_pulls_run(v->s, &p);
+    status = status != CLI_DONE ? status : cli_pulls_run(v->s, &p);
     /* As under Docker Compose, one failure does not undo the other pulls. */
     int stored = store_pulls(v, &p);
     for (size_t i = 0; stored == CLI_DONE && i < p.all.count; i++) {
@@ -246,7 +249,11 @@ int verb_build(struct verb *v)
     v->wishes.service_count = names.count;
     v->wishes.skips_needs = true;
     verb_pass(v, CLI_BUILD, NULL);
-    int status = verb_translate(v, &images, false, &stack);
+    bool is_dry = verb_has(v, CLI_DRY_RUN);
+    int status = is_dry ? CLI_DONE : verb_translate(v, &images, false, &stack);
+    for (size_t i = 0; is_dry && i < names.count; i++) {
+        status = verb_say_undone(v, names.v[i], "build");
+    }
     if (status == CLI_DONE && images.builds_again && verb_has(v, VERB_BUILD_ARG)) {
         v->s->err = v->err;
         cli_hint(v->s, "Warning: 'muster compose up' builds again, from the cache. Give "

@@ -14,10 +14,13 @@
 
 static int push_name(struct verb *v, const char *service, const char *name)
 {
-    bool is_dry = verb_has(v, CLI_DRY_RUN);
-    int status = is_dry ? CLI_DONE : cli_builder_push(v->s, name);
+    if (verb_has(v, CLI_DRY_RUN)) {
+        return verb_say_undone(v, service,
+                               mu_arena_printf(&v->texts.arena, "push %s", name));
+    }
+    int status = cli_builder_push(v->s, name);
     if (status == CLI_DONE) {
-        cli_say(v->s, "%s: %s %s", service, is_dry ? "would push" : "pushed", name);
+        cli_say(v->s, "%s: pushed %s", service, name);
     }
     return verb_has(v, VERB_PUSH_MAY_FAIL) ? CLI_DONE : status;
 }

@@ -63,6 +63,12 @@ const char *verb_variable(struct verb *v, const char *text)
     return value != NULL ? mu_arena_printf(&v->texts.arena, "%s=%s", text, value) : NULL;
 }
 
+int verb_say_undone(struct verb *v, const char *service, const char *deed)
+{
+    cli_hint(v->s, "%s: would %s", service, deed);
+    return CLI_DONE;
+}
+
 /* ---- the project ---- */
 
 int verb_translate(struct verb *v,

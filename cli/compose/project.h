@@ -48,6 +48,9 @@ int verb_running_apps(struct verb *v, json_t **out);
  * a response, as during a failover. The caller owns the result. */
 json_t *verb_glance(struct cli_session *s, const char *route, const char *id);
 
+/* Print what a dry run leaves undone, such as "web: would build". Returns CLI_DONE. */
+int verb_say_undone(struct verb *v, const char *service, const char *deed);
+
 bool verb_has(const struct verb *v, enum cli_option option);
 /* The value of the option's nth use, from 0, or NULL. */
 const char *verb_value_at(const struct verb *v, enum cli_option option, size_t n);

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/apply/apply.h"
+#include "cli/apply/diff.h"
 #include "cli/compose/images.h"
 #include "cli/compose/run_secrets.h"
 #include "cli/connection/api.h"
@@ -321,6 +322,12 @@ int verb_run(struct verb *v)
     v->wishes.one_off = copy;
     v->wishes.edit = add_one_off;
     v->wishes.arg = v;
+    if (status == CLI_DONE && verb_has(v, CLI_DRY_RUN)) {
+        status = cli_diff(v->s);
+        return status != CLI_DONE && status != CLI_DIFFERENT
+                   ? status
+                   : verb_say_undone(v, v->wishes.services[0], "run a new container");
+    }
     status = status != CLI_DONE ? status : cli_apply_and_tell(v->s, &applied);
     status = status != CLI_DONE ? status : run_awaited_jobs(v, applied.awaited_jobs);
     struct mu_strings copies = {0};

@@ -263,7 +263,8 @@ static int follow_project_order(struct project_order *o)
     bool deploys = json_object_get(plan, "deploymentId") != NULL;
     int status = CLI_DONE;
     if (cli_integer(plan, "restores") > 0) {
-        cli_hint(s, "The project is rolling back to release %d.",
+        cli_hint(s, "The project %s back to release %d.",
+                 cli_has(&s->args, CLI_DRY_RUN) ? "would roll" : "is rolling",
                  (int)cli_integer(plan, "restores"));
     }
     print_project_plan(s, plan);

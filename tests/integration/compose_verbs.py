@@ -116,7 +116,7 @@ def the_project_is_found_as_by_compose():
         check(f"{found['name']} {found['services']['web']['environment']['A']}" == wanted, f"{words} {more} gives {wanted}", found)
     p("config", "-o", "whole.yaml")
     check(len({muster("convert", "--network=private", "-f", name, cwd=p.dir).stdout for name in ("whole.yaml", "compose.yaml")}) == 1, "the printed file means the same")
-    for line in "up --watch", "down --rmi=some", "run --service-ports", "exec --privileged", "--parallel", "logs --json", "up --pull=often", "--dry-run pull":
+    for line in "up --watch", "down --rmi=some", "run --service-ports", "exec --privileged", "--parallel", "logs --json", "up --pull=often", "--dry-run backup":
         check(max(line.split(), key=lambda word: word[0] == "-").split("=")[0] in p(*line.split(), status=1).stderr, f"{line} is refused by name")
     check("muster compose up -d" in muster("apply", cwd=p.dir, status=2).stderr, "apply names the command that was meant")
     (p.dir / "compose.override.yaml").write_text("services: {}")

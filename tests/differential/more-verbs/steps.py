@@ -59,6 +59,8 @@ def built_images(p):
             p.say(key, sorted(set(re.findall(r"(?m)verbs-(built-unnamed|first)$", p.said))))
 
         p.write("built.env", f"REGISTRY={registry.host}\n")
+        if p.c:
+            check(p.compose(*project.split(), "build", "--push", "--dry-run") == 0 and "would build" in p.said, "the next push finds no image", p.said)
         for line in "push", "push --ignore-push-failures", "build", "push unnamed", "push first", "push -q --include-deps first", "build --push":
             pushes(line)
         if p.c:  # this dry run asks the registry under Docker Compose
@@ -90,8 +92,22 @@ def anonymous_volumes(p):
     files("rm -sfv")
 
 
+def dry_runs(p):
+    p.compose(*SMALL.split(), "ps", "-aq")
+    before = p.said
+    for line in "scale --dry-run other=2", "cp --dry-run small.yaml store:/data/dry":
+        see(p, f"dry {line.split()[0]}", f"{SMALL} {line}")
+    if p.c:  # under Docker Compose, these dry runs need a registry, a terminal or a release
+        for line, text in ("pull", "would pull"), ("exec store touch /data/dry", "would run"), ("run store touch /data/dry", "would run"), ("rollback 1", "dry run"):
+            check(p.compose(*SMALL.split(), "--dry-run", *line.split()) == 0 and text in p.said, f"{line} has a dry run", p.said)
+    p.compose(*SMALL.split(), "ps", "-aq")
+    p.say("dry.same", p.said == before)
+    see(p, "dry.file", f"{SMALL} exec -T store test -e /data/dry")
+
+
 def run(p):
     variables(p)
     orphans(p)
     built_images(p)
     anonymous_volumes(p)
+    dry_runs(p)
