@@ -287,6 +287,7 @@ cli_sources = files(
     'compose/variables.c',
     'compose/unsent.c',
     'compose/local_images.c',
+    'compose/create.c',
     'compose/up.c',
     'compose/version.c',
     'volumes/backups.c',

@@ -6,8 +6,6 @@
 #include "base/alloc.h"
 
 static const char redeploy[] = "Run 'muster compose up -d' after each change.";
-static const char no_create[] = "Prepare the images with 'muster compose pull' and "
-                                "'build', and let 'up' create the containers.";
 static const char local_config[] = "Use 'docker compose config', which needs no cluster.";
 static const char local_build[] =
     "Build with 'docker compose build', push the image, and name it in 'image'.";
@@ -24,7 +22,6 @@ static const struct {
     {"bridge", "Use 'docker compose bridge', which needs no cluster."},
     {"commit",
      "Put the changes into a Dockerfile, and deploy it with 'muster compose up -d'."},
-    {"create", no_create},
     {"events",
      "Use 'muster history' for past events, or 'muster events' to follow the cluster."},
     {"export",
@@ -91,7 +88,6 @@ static const struct {
     {"compose up", "attach-dependencies", 0, choose_logs},
     {"compose up", "menu", 0, "Leave it out, because there is no interactive menu."},
     {"compose up", "no-attach", 0, choose_logs},
-    {"compose up", "no-start", 0, no_create},
     {"compose up", "watch", 'w', redeploy},
 };
 

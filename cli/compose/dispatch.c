@@ -9,6 +9,7 @@
 #include "cli/compose/aliases.h"
 #include "cli/compose/config.h"
 #include "cli/compose/copy.h"
+#include "cli/compose/create.h"
 #include "cli/compose/exec.h"
 #include "cli/compose/images.h"
 #include "cli/compose/import_data.h"
@@ -49,6 +50,7 @@ static const struct verb_row {
     unsigned traits;
 } verb_rows[] = {
     {"up", verb_up, CHANGES | NEEDS_FILE},
+    {"create", verb_create, CHANGES | NEEDS_FILE},
     {"down", verb_down, CHANGES},
     {"ls", verb_ls, HAS_JSON | HAS_DRY_RUN},
     {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
@@ -203,12 +205,21 @@ static int run_quietly(struct verb *v, const struct verb_row *row)
     return status;
 }
 
-int verb_dispatch(struct cli_session *s)
+static const struct verb_row *find_verb_row(const char *name)
 {
     const struct verb_row *row = verb_rows;
-    while (strcmp(row->name, strchr(s->command->name, ' ') + 1) != 0) {
+    while (strcmp(row->name, name) != 0) {
         row++;
         MU_ASSERT(row < verb_rows + MU_COUNT_OF(verb_rows));
+    }
+    return row;
+}
+
+int verb_dispatch(struct cli_session *s)
+{
+    const struct verb_row *row = find_verb_row(strchr(s->command->name, ' ') + 1);
+    if (cli_has(&s->args, VERB_NO_START)) {
+        row = find_verb_row("create");
     }
     struct verb v = {.s = s, .wishes = {.inputs = json_object()}, .out = s->out};
     static const struct cmp_world container = {.folder = "/"};

@@ -197,3 +197,5 @@ VERB_FLAG(VERB_RMI, "rmi", 0, "WHICH", CLI_TEXT,
           "Also remove images from this machine. local: those that were built without an 'image' name. all: those of all services. The cluster keeps its copies.")
 VERB_FLAG(VERB_ANONYMOUS, "volumes", 'v', NULL, CLI_NOTHING,
           "Remove the stopped services that have anonymous volumes, with those volumes. Requires --force.")
+VERB_FLAG(VERB_NO_START, "no-start", 0, NULL, CLI_NOTHING,
+          "Start nothing, as with 'create'.")

@@ -27,7 +27,7 @@
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
 
-static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *project)
+void verb_edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *project)
 {
     const char *text;
     verb_edit_builds(arg, r, project);
@@ -55,9 +55,7 @@ static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *
     }
 }
 
-/* As under Docker Compose, -V includes --force-recreate. That renews temporary volumes.
- */
-static bool recreates_all(const struct verb *v)
+bool verb_recreates_all(const struct verb *v)
 {
     return verb_has(v, VERB_RECREATE) || verb_has(v, VERB_RENEW);
 }
@@ -76,7 +74,7 @@ static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *r
             json_array_size(json_object_get(app, "replaces")) > 0) {
             continue;
         }
-        if (recreates_all(v) && json_object_get(running, id) != NULL &&
+        if (verb_recreates_all(v) && json_object_get(running, id) != NULL &&
             json_object_get(named, verb_service_name(v, id)) != NULL) {
             mu_strings_add(&due, id);
         }
@@ -162,7 +160,7 @@ static int end_with_exit_code(struct attachment *a, int status, bool has_shown_l
 
 int verb_diff(struct verb *v)
 {
-    v->wishes.edit = edit_for_up;
+    v->wishes.edit = verb_edit_for_up;
     v->wishes.arg = v;
     v->s->out = v->out;
     return cli_diff(v->s);
@@ -277,11 +275,11 @@ int verb_up(struct verb *v)
         return CLI_USAGE;
     }
     json_auto_t *running = NULL;
-    bool needs_apps = recreates_all(v) || verb_has(v, VERB_NO_RECREATE);
+    bool needs_apps = verb_recreates_all(v) || verb_has(v, VERB_NO_RECREATE);
     int status = needs_apps ? verb_running_apps(v, &running) : CLI_DONE;
     v->wishes.renews_anonymous = verb_has(v, VERB_RENEW);
     v->wishes.untouched = verb_has(v, VERB_NO_RECREATE) ? running : NULL;
-    v->wishes.edit = edit_for_up;
+    v->wishes.edit = verb_edit_for_up;
     v->wishes.arg = v;
     if (v->wishes.untouched != NULL && verb_has(v, VERB_SCALE)) {
         cli_error(v->s, "--no-recreate would keep --scale from the running services. Use "

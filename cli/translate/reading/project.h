@@ -40,6 +40,9 @@ struct cmp_wishes {
      * This object gets the definitions of the services and jobs instead, by their names.
      */
     json_t *withheld;
+    /* If it is not NULL, the chosen services get no instances, and the chosen cron jobs
+     * are paused. This object gets their paths, each with its number of replicas. */
+    json_t *unstarted;
     /* Changes the project before its translation. It may be NULL. */
     void (*edit)(void *arg, struct cmp_run *r, const struct cmp_project *project);
     void *arg;

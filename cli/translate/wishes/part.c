@@ -234,6 +234,25 @@ static void cut_list(const struct cmp_apps *all, json_t *list, json_t *kept)
     }
 }
 
+static void hold_back(const struct cmp_apps *all, const struct cmp_app *a, json_t *out)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/%s", all->group, a->name);
+    json_t *schedule = json_array_get(json_object_get(a->json, "schedules"), 0);
+    if (json_object_get(a->json, "everyHost") != NULL ||
+        json_object_get(a->json, "autoscale") != NULL) {
+        cmp_error(all->r, a->service,
+                  "'%s' cannot be created without a start, because its 'mode' or "
+                  "'x-muster' decides its instances. Use 'up'.",
+                  a->service->key);
+    } else if (cli_integer(a->json, "instances") > 0) {
+        (void)json_object_set(out, path, json_object_get(a->json, "instances"));
+        cmp_json_set(a->json, "instances", json_integer(0));
+    } else if (schedule != NULL && !json_is_false(json_object_get(schedule, "enabled"))) {
+        (void)json_object_set_new(out, path, json_integer(1));
+        cmp_json_set(schedule, "enabled", json_false());
+    }
+}
+
 void cmp_part_cut(struct cmp_apps *all,
                   const struct cmp_wishes *wishes,
                   json_t *group,
@@ -242,6 +261,9 @@ void cmp_part_cut(struct cmp_apps *all,
     bool is_whole = true;
     for (size_t i = 0; i < all->count; i++) {
         is_whole = is_whole && !all->v[i].is_left_out;
+        if (wishes->unstarted != NULL && !all->v[i].is_left_out) {
+            hold_back(all, &all->v[i], wishes->unstarted);
+        }
         if (all->v[i].original != NULL) {
             all->out->one_off = json_incref(all->v[i].json);
         }

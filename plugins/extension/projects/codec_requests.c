@@ -205,6 +205,19 @@ static bool read_volume_names(const json_t *list, struct mu_strings *out)
     return json_is_array(list);
 }
 
+static bool read_replicas(const json_t *counts, struct prj_order *out)
+{
+    for (size_t i = 0; i < out->services.count; i++) {
+        json_int_t count =
+            json_integer_value(json_object_get(counts, out->services.v[i]));
+        if (count < 1 || count > INT32_MAX) {
+            return false;
+        }
+        MU_VEC_PUSH(&out->replicas, (uint32_t)count);
+    }
+    return out->replicas.count > 0 && out->replicas.count == json_object_size(counts);
+}
+
 /* A misspelt dryRun must not remove a project, so each unknown member is refused. */
 static int read_order(const struct mu_http_request *req,
                       struct prj_order *out,
@@ -216,7 +229,7 @@ static int read_order(const struct mu_http_request *req,
     json_error_t fault;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, &fault);
-    json_t *services = NULL, *volumes = NULL, *allow = NULL;
+    json_t *services = NULL, *volumes = NULL, *allow = NULL, *replicas = NULL;
     const char *action = "";
     json_int_t release = 0;
     int is_dry = 0, forces = 0, keeps_images = 0, keeps_dependents = 0;
@@ -226,15 +239,15 @@ static int read_order(const struct mu_http_request *req,
     }
     if (body == NULL ||
         json_unpack_ex(body, &fault, JSON_STRICT,
-                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o}", "action",
-                       &action, "services", &services, "release", &release, "expect",
-                       out_expected, "dryRun", &is_dry, "force", &forces, "keepImages",
-                       &keeps_images, "keepDependents", &keeps_dependents, "volumes",
-                       &volumes, "allow", &allow) < 0) {
+                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o, s?o}",
+                       "action", &action, "services", &services, "release", &release,
+                       "expect", out_expected, "dryRun", &is_dry, "force", &forces,
+                       "keepImages", &keeps_images, "keepDependents", &keeps_dependents,
+                       "volumes", &volumes, "allow", &allow, "replicas", &replicas) < 0) {
         return mu_fail(err, MU_E_INVALID,
                        "The body needs 'action', and may have 'services', 'release', "
                        "'volumes', 'expect', 'keepImages', 'keepDependents', 'dryRun', "
-                       "'allow' and 'force': %.100s",
+                       "'replicas', 'allow' and 'force': %.100s",
                        fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
@@ -263,6 +276,12 @@ static int read_order(const struct mu_http_request *req,
         return mu_fail(
             err, MU_E_INVALID,
             "'volumes' must list the names of the volumes that 'remove' may delete.");
+    }
+    if (replicas != NULL &&
+        (out->action != PRJ_DO_STOP || !read_replicas(replicas, out))) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'replicas' is only for 'stop', and must give each of 'services' "
+                       "a positive number.");
     }
     if ((keeps_images || keeps_dependents) && out->action != PRJ_DO_RESTART) {
         return mu_fail(err, MU_E_INVALID, "'%s' is only for a restart.",
@@ -311,6 +330,7 @@ static void on_project_action(void *arg,
     }
     mu_strings_release(&order.services);
     mu_strings_release(&order.volumes);
+    MU_VEC_RELEASE(&order.replicas);
 }
 
 static void

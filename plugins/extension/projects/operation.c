@@ -350,6 +350,25 @@ static void set_removal_chore(const struct prj_operation *o)
     }
 }
 
+/* A service that was deployed without instances has no count that `start` could restore,
+ * and a job that was deployed paused does not count as stopped. */
+static void mark_replicas(const struct prj_operation *o, const char *path, uint32_t count)
+{
+    struct prj_book *b = &o->j->book;
+    struct prj_member *m = prj_book_member(b, path);
+    if (m != NULL) {
+        m->count = count;
+        m->is_stopped = true;
+    }
+    for (size_t i = 0; i < o->j->survey.jobs.count; i++) {
+        const struct job *job = o->j->survey.jobs.v[i].now;
+        if (strcmp(job->task->id, path) == 0) {
+            mark_member(b, job->id, job->schedule.id != NULL, false);
+        }
+    }
+    b->is_down = false;
+}
+
 static void store_marks(struct prj_operation *o)
 {
     struct prj_book *b = &o->j->book;
@@ -370,6 +389,9 @@ static void store_marks(struct prj_operation *o)
         bool goes = s->verb == PRJ_VERB_DELETE;
         mark_member(b, prj_job_step_id(s),
                     s->verb == PRJ_VERB_STOP || (goes && s->after != NULL), goes);
+    }
+    for (size_t i = 0; i < o->order.replicas.count; i++) {
+        mark_replicas(o, o->order.services.v[i], o->order.replicas.v[i]);
     }
     if (is_for_all(o) &&
         (action == PRJ_DO_DOWN || prj_action_deletes(action) || action == PRJ_DO_START)) {
@@ -492,6 +514,7 @@ static void end_operation(struct prj_operation *o)
     prj_plan_release(&o->plan);
     mu_strings_release(&o->order.services);
     mu_strings_release(&o->order.volumes);
+    MU_VEC_RELEASE(&o->order.replicas);
     free(o->release);
     free(o->deployment);
     free(o->text);
@@ -671,6 +694,10 @@ void prj_operation_begin(struct prj *p,
     *o = (struct prj_operation){
         .p = p, .j = j, .x = x, .order = *order, .planned_at = p->version};
     o->order.services = o->order.volumes = (struct mu_strings){0};
+    o->order.replicas = (typeof(order->replicas)){0};
+    for (size_t i = 0; i < order->replicas.count; i++) {
+        MU_VEC_PUSH(&o->order.replicas, order->replicas.v[i]);
+    }
     mu_strings_copy(&o->order.volumes, &order->volumes);
     mu_strings_copy(&o->order.services, &order->services);
     plug_viewer_init(&o->viewer, p->host, p->from.core, p->host->http_request_of(x));

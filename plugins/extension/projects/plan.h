@@ -21,7 +21,9 @@ struct prj_order {
     struct mu_strings services;
     bool has_services;         /* false: the order is for the whole project */
     struct mu_strings volumes; /* the names of those that `remove` may delete */
-    uint32_t release;          /* to go back to; 0: the default */
+    /* Empty, or for each of `services` the count that a later `start` gives it. */
+    MU_VEC(uint32_t) replicas;
+    uint32_t release; /* to go back to; 0: the default */
     bool is_dry, forces;
     uint32_t allowed;      /* enum plug_guard; all of them with `forces` */
     bool keeps_images;     /* a restart does not resolve the tags again */

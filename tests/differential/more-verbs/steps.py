@@ -105,9 +105,38 @@ def dry_runs(p):
     see(p, "dry.file", f"{SMALL} exec -T store test -e /data/dry")
 
 
+def creates(p):
+    project = "-p verbs-created -f created.yaml"
+    p.started.add("verbs-created")
+
+    def then(line, count):
+        see(p, f"created: {line}", f"{project} {line}")
+        p.wait("_created.app", count)
+        see(p, f"created: {line}", f"{project} ps --status=running --format {{{{.Service}}}}", "app")
+        p.say(f"created: {line}", " ".join(p.lines("_created.app")))
+
+    then("create", 0)
+    check(not p.lines("_created.migrate"), "no job has run")
+    then("start", 2)
+    p.wait("_created.migrate")
+    then("up --no-start", 2)
+    p.write("created.yaml", (p.dir / "created.yaml").read_text().replace("WORD: one", "WORD: two"))
+    if p.c:  # Docker Compose would stop the service
+        check(p.compose(*project.split(), "create") == 1 and "--force-recreate" in p.said, "a running service is not stopped unasked", p.said)
+    then("create --no-recreate", 2)
+    then("create --force-recreate --scale app=1", 2)
+    then("start app", 3)
+    if p.c:
+        p.write("cron.yaml", "services: {report: {image: probe, x-muster: {schedule: '0 0 29 2 *'}}}")
+        for verb, is_on in ("create", False), ("start", True), ("create", True):
+            check(p.compose("-p", "verbs-created", "-f", "cron.yaml", verb) == 0, f"{verb} takes a cron job", p.said)
+            check(p.c.get("/muster/jobs/verbs-created.report")["definition"]["schedules"][0]["enabled"] == is_on, "only start turns the schedule on", verb)
+
+
 def run(p):
     variables(p)
     orphans(p)
     built_images(p)
     anonymous_volumes(p)
     dry_runs(p)
+    creates(p)

@@ -1858,6 +1858,7 @@ export interface ProjectOrder {
   action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback"; // The action to perform.
   services?: string[]; // Limit the action to these services, such as `/shop/web`. Not for `delete` and `rollback`.
   volumes?: string[]; // The `path` of each volume that `remove` may delete; by default none.
+  replicas?: Record<string, number>; // For `stop`: how many instances a later `start` gives each of `services`, if it has none now. A cron job has 1.
   release?: number; // Number of the release to roll back to.
   expect?: number; // The number that the newest release must have.
   keepImages?: boolean; // A restart does not resolve the tags again.
