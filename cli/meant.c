@@ -191,6 +191,7 @@ char *cli_meant_by_word(const char *word)
         {" cert certs ", "certificate list"},
         {" info ", "status"},
         {" volumes ", "volume list"},
+        {" images ", "image list"},
         {" push ", "image push"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(others); i++) {

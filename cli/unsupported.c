@@ -26,13 +26,11 @@ static const struct {
      "Use 'muster history' for past events, or 'muster events' to follow the cluster."},
     {"export",
      "Write a directory to a tar archive with 'muster compose cp SERVICE:PATH -'."},
-    {"images", "Use 'muster compose ps -a --no-trunc', which lists the images."},
     {"kill", "Use 'muster compose stop', or send a signal with 'muster compose exec "
              "SERVICE kill -s SIGNAL 1'."},
     {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
               "visitors out."},
     {"publish", "Use 'docker compose publish', which needs no cluster."},
-    {"stats", "Use 'muster app stats PROJECT', which shows the use of CPU and memory."},
     {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
     {"watch", redeploy},

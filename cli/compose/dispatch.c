@@ -56,6 +56,8 @@ static const struct verb_row {
     {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"port", verb_port, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
     {"volumes", verb_volumes, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
+    {"images", verb_images, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
+    {"stats", verb_stats, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
     {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS | HAS_DRY_RUN},

@@ -199,3 +199,5 @@ VERB_FLAG(VERB_ANONYMOUS, "volumes", 'v', NULL, CLI_NOTHING,
           "Remove the stopped services that have anonymous volumes, with those volumes. Requires --force.")
 VERB_FLAG(VERB_NO_START, "no-start", 0, NULL, CLI_NOTHING,
           "Start nothing, as with 'create'.")
+VERB_FLAG(VERB_NO_STREAM, "no-stream", 0, NULL, CLI_NOTHING,
+          "Print the list once.")

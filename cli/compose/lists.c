@@ -2,6 +2,7 @@
 #include "cli/compose/lists.h"
 
 #include <ctype.h>
+#include <signal.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -11,6 +12,8 @@
 #include "cli/compose/maintenance.h"
 #include "cli/compose/port.h"
 #include "cli/compose/removal.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -443,6 +446,153 @@ int verb_ps(struct verb *v)
         }
     }
     return CLI_DONE;
+}
+
+/* ---- images ---- */
+
+/* `instance` is a row of gather_rows(), and `pushed` the list of GET /muster/images. */
+static json_t *row_of_image(const json_t *instance,
+                            const struct cli_image_table *table,
+                            const json_t *pushed,
+                            const char *app)
+{
+    const char *image = cli_text(instance, "Image"), *at = strchr(image, '@');
+    const json_t *built = cli_find(pushed, "name", image);
+    const char *id =
+        at != NULL ? at + 1 : cli_text(cli_image_table_user(table, image, app), "digest");
+    const char *known = cli_text(json_object_get(built, "build"), "tag");
+    mu_auto_free char *name =
+        known[0] != '\0' ? mu_xstrdup(known) : mu_xstrndup(image, strcspn(image, "@"));
+    const char *tag = at != NULL && known[0] == '\0' ? "" : "latest";
+    if (plug_image_has_tag(name)) {
+        char *colon = strrchr(name, ':');
+        *colon = '\0';
+        tag = colon + 1;
+    }
+    id = built != NULL ? cli_text(built, "image_id") : id;
+    return json_pack("{ss ss ss ss sO?}", "ID", id, "ContainerName",
+                     cli_text(instance, "Name"), "Repository", name, "Tag", tag, "Size",
+                     json_object_get(built, "size"));
+}
+
+static void print_image_ids(struct cli_session *s, const json_t *rows)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (rows, i, row) {
+        const char *id = cli_text(row, "ID"), *colon = strchr(id, ':');
+        if (colon != NULL && cli_find(rows, "ID", id) == row) {
+            cli_say(s, "%s", colon + 1);
+        }
+    }
+}
+
+int verb_images(struct verb *v)
+{
+    static const struct cli_column columns[] = {
+        {.title = "CONTAINER"},
+        {.title = "REPOSITORY"},
+        {.title = "TAG"},
+        {.title = "IMAGE ID", .can_shrink = true}};
+    static const char *const members[] = {"ContainerName", "Repository", "Tag", "ID"};
+    static const struct list_form form = {columns, members, MU_COUNT_OF(members), NULL,
+                                          false};
+    size_t i;
+    const json_t *instance;
+    struct cli_image_table table = {0};
+    json_auto_t *instances = json_array(), *rows = json_array();
+    verb_pass(v, VERB_ALL, NULL);
+    int status = gather_rows(v, instances);
+    status = status != CLI_DONE ? status : cli_project_images(v->s, v->group, &table);
+    /* The masters may keep no images. */
+    json_auto_t *listing = cli_peek_json(v->s, "/muster/images");
+    json_array_foreach (instances, i, instance) {
+        const char *app =
+            cli_text(json_object_get(v->outline, "ids"), cli_text(instance, "Service"));
+        app = app[0] != '\0' ? app
+                             : mu_arena_printf(&v->texts.arena, "%s/%s", v->group,
+                                               cli_text(instance, "Service"));
+        if (cli_text(instance, "Image")[0] != '\0') {
+            (void)json_array_append_new(
+                rows,
+                row_of_image(instance, &table, json_object_get(listing, "images"), app));
+        }
+    }
+    cli_image_table_release(&table);
+    if (status == CLI_DONE && verb_has(v, VERB_NAMES)) {
+        print_image_ids(v->s, rows);
+        return CLI_DONE;
+    }
+    return status != CLI_DONE ? status : print_rows(v, rows, &form);
+}
+
+/* ---- stats ---- */
+
+enum { STATS_EVERY_MS = 2000 };
+
+static json_t *percent_text(bool is_known, double share)
+{
+    return is_known ? json_sprintf("%.2f%%", share * 100) : json_string("--");
+}
+
+/* As for Docker, "--" stands for a missing measurement. */
+static json_t *row_of_usage(struct verb *v, const json_t *instance)
+{
+    char used[CLI_AMOUNT_TEXT], limit[CLI_AMOUNT_TEXT];
+    mu_auto_free char *task = cli_encode(cli_text(instance, "ID"));
+    mu_auto_free char *path = mu_xasprintf("/muster/tasks/%s/usage", task);
+    json_auto_t *usage =
+        cli_is(instance, "State", "running") ? cli_peek_json(v->s, path) : NULL;
+    const json_t *samples = json_object_get(usage, "samples");
+    const json_t *last = json_array_get(samples, json_array_size(samples) - 1);
+    const json_t *count = json_object_get(last, "processes");
+    double bytes = cli_number(last, "mem"),
+           most = cli_number(json_object_get(usage, "limits"), "mem");
+    return json_pack(
+        "{ss ss so so so so}", "ID", cli_text(instance, "ID"), "Name",
+        cli_text(instance, "Name"), "CPUPerc",
+        percent_text(last != NULL, cli_number(last, "cpus")), "MemUsage",
+        json_sprintf("%s / %s", last != NULL ? cli_format_bytes(bytes, used) : "--",
+                     most > 0 ? cli_format_bytes(most, limit) : "--"),
+        "MemPerc", percent_text(last != NULL && most > 0, most > 0 ? bytes / most : 0),
+        "PIDs",
+        count != NULL ? json_sprintf("%d", (int)json_integer_value(count))
+                      : json_string("--"));
+}
+
+static int print_usage_once(struct verb *v)
+{
+    static const struct cli_column columns[] = {{.title = "NAME"},
+                                                {.title = "CPU %"},
+                                                {.title = "MEM USAGE / LIMIT"},
+                                                {.title = "MEM %"},
+                                                {.title = "PIDS"}};
+    static const char *const members[] = {"Name", "CPUPerc", "MemUsage", "MemPerc",
+                                          "PIDs"};
+    static const struct list_form form = {columns, members, MU_COUNT_OF(members), NULL,
+                                          true};
+    size_t i;
+    const json_t *instance;
+    json_auto_t *instances = json_array(), *rows = json_array();
+    int status = gather_rows(v, instances);
+    json_array_foreach (instances, i, instance) {
+        (void)json_array_append_new(rows, row_of_usage(v, instance));
+    }
+    return status != CLI_DONE ? status : print_rows(v, rows, &form);
+}
+
+int verb_stats(struct verb *v)
+{
+    static const int signals[] = {SIGINT, SIGTERM, 0};
+    struct cli_session *s = v->s;
+    int status = print_usage_once(v);
+    while (status == CLI_DONE && !verb_has(v, VERB_NO_STREAM) && !s->is_output_lost) {
+        cli_interrupt_open(&s->interrupt, signals);
+        bool is_interrupted = cli_interrupt_wait(&s->interrupt, STATS_EVERY_MS);
+        cli_interrupt_close(&s->interrupt);
+        status = is_interrupted ? CLI_INTERRUPTED : print_usage_once(v);
+    }
+    return status;
 }
 
 /* ---- volumes ---- */

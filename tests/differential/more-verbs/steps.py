@@ -3,7 +3,7 @@ import json
 import re
 import shutil
 
-from cluster import check
+from cluster import check, wait
 from registry import Registry
 
 SMALL = "-p verbs-small -f small.yaml"
@@ -69,6 +69,10 @@ def built_images(p):
         if p.c:  # the tests' builder has no --ssh, but its error shows that it got the option
             check(p.compose(*project.split(), "build", "--ssh", "default") == 1 and "--ssh" in p.said.partition("docker build")[2], "the builder gets --ssh", p.said)
         see(p, "built.up", f"{project} up -d")
+    p.command("docker", "image", "inspect", "--format={{.Id}}", "verbs-built-unnamed")
+    built = p.said.strip()
+    p.say("images -q", f"{p.compose(*project.split(), 'images', '-q', 'unnamed')} {'sha256:' + p.said.strip() == built}")
+    see(p, "images.json", f"{project} images --format=json unnamed", r'"(?:Repository|Tag)": ?"([\w-]+)')
     p.command("docker", "rmi", f"{registry.host}/verbs-second")  # of two names for one image, Docker Compose may remove only one
     for line in "down --rmi some", "down --rmi all --dry-run", "down --rmi local", "down --rmi all":
         see(p, line, f"{project} {line}")
@@ -133,6 +137,13 @@ def creates(p):
             check(p.c.get("/muster/jobs/verbs-created.report")["definition"]["schedules"][0]["enabled"] == is_on, "only start turns the schedule on", verb)
 
 
+def measurements(p):
+    see(p, "stats", f"{SMALL} stats --no-stream --format {{{{.Name}}}} store", "store")
+    wait(lambda: p.compose(*SMALL.split(), "stats", "--no-stream", "--format=json", "store") == 0 and re.match(r"[1-9]", json.loads(p.said)["MemUsage"]),
+         "the memory is measured", 120, every=1)
+    see(p, "images", f"{SMALL} images store", r"(probe) +latest")
+
+
 def run(p):
     variables(p)
     orphans(p)
@@ -140,3 +151,4 @@ def run(p):
     anonymous_volumes(p)
     dry_runs(p)
     creates(p)
+    measurements(p)
