@@ -288,6 +288,7 @@ cli_sources = files(
     'compose/unsent.c',
     'compose/local_images.c',
     'compose/create.c',
+    'compose/processes.c',
     'compose/up.c',
     'compose/version.c',
     'volumes/backups.c',

@@ -26,12 +26,9 @@ static const struct {
      "Use 'muster history' for past events, or 'muster events' to follow the cluster."},
     {"export",
      "Write a directory to a tar archive with 'muster compose cp SERVICE:PATH -'."},
-    {"kill", "Use 'muster compose stop', or send a signal with 'muster compose exec "
-             "SERVICE kill -s SIGNAL 1'."},
     {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
               "visitors out."},
     {"publish", "Use 'docker compose publish', which needs no cluster."},
-    {"top", "Run 'muster compose exec SERVICE ps'."},
     {"unpause", "Use 'muster compose start', or 'muster compose maintenance off'."},
     {"watch", redeploy},
 };

@@ -32,6 +32,7 @@ enum {
 struct exec {
     struct cli_session *s;
     struct cli_upgraded u;
+    const char *const *words; /* NULL: the user's arguments */
     bool has_terminal;
     bool is_attached; /* to the task's own command, which a signal does not kill */
     bool is_raw;
@@ -210,6 +211,13 @@ static char *make_path(const struct exec *e, const char *task, const char *more)
     if (e->is_attached) {
         return mu_buf_take(&path);
     }
+    for (const char *const *word = e->words; word != NULL && *word != NULL; word++) {
+        mu_auto_free char *arg = cli_encode(*word);
+        (void)mu_buf_printf(&path, "&arg=%s", arg);
+    }
+    if (e->words != NULL) {
+        return mu_buf_take(&path);
+    }
     /* Without a command, start a shell. */
     if (e->s->args.words.count == 1) {
         (void)mu_buf_puts(&path, "&arg=sh");
@@ -272,12 +280,10 @@ cli_exec_attach(struct cli_session *s, const char *task, const uint64_t key[2])
     return end;
 }
 
-int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
+static int open_and_run(struct exec e, const char *task, const char *more)
 {
     static const int signals[] = {SIGWINCH, SIGINT, SIGTERM, SIGHUP, 0};
-    struct exec e = {.s = s,
-                     .has_terminal = cli_exec_wants_terminal(s),
-                     .is_input_over = cli_has(&s->args, VERB_EXEC_DETACH)};
+    struct cli_session *s = e.s;
     mu_auto_free char *path = make_path(&e, task, more);
     struct mu_error err;
     int opened = cli_upgrade_open(s->client, path, "muster-exec", &e.u, &err);
@@ -295,6 +301,20 @@ int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
     cli_interrupt_close(&s->interrupt);
     cli_upgrade_close(&e.u);
     return status;
+}
+
+int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
+{
+    const struct exec e = {.s = s,
+                           .has_terminal = cli_exec_wants_terminal(s),
+                           .is_input_over = cli_has(&s->args, VERB_EXEC_DETACH)};
+    return open_and_run(e, task, more);
+}
+
+int cli_exec_words(struct cli_session *s, const char *task, const char *const *words)
+{
+    return open_and_run((struct exec){.s = s, .words = words, .is_input_over = true},
+                        task, "");
 }
 
 /* ---- frames ---- */

@@ -11,6 +11,9 @@ int cli_task_exec(struct cli_session *s);
 /* The same for a whole id. `more` has parameters of .../enter, each after a '&', or is
  * "". */
 int cli_exec_in_task(struct cli_session *s, const char *task, const char *more);
+/* Run a program of the CLI's own choice, without input or a terminal. NULL ends `words`.
+ */
+int cli_exec_words(struct cli_session *s, const char *task, const char *const *words);
 bool cli_exec_wants_terminal(const struct cli_session *s);
 
 enum cli_attach_end {

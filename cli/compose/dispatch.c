@@ -18,6 +18,7 @@
 #include "cli/compose/logs.h"
 #include "cli/compose/maintenance.h"
 #include "cli/compose/port.h"
+#include "cli/compose/processes.h"
 #include "cli/compose/project.h"
 #include "cli/compose/run.h"
 #include "cli/compose/states.h"
@@ -58,11 +59,13 @@ static const struct verb_row {
     {"volumes", verb_volumes, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"images", verb_images, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"stats", verb_stats, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
+    {"top", verb_top, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
     {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS | HAS_DRY_RUN},
     {"restart", verb_restart, CHANGES},
     {"stop", verb_stop, CHANGES},
+    {"kill", verb_kill, CHANGES},
     {"start", verb_start, CHANGES},
     {"wait", verb_wait, NEEDS_PROJECT | TAKES_SERVICES | REPORTS | HAS_DRY_RUN},
     {"rm", verb_rm, CHANGES},

@@ -201,3 +201,5 @@ VERB_FLAG(VERB_NO_START, "no-start", 0, NULL, CLI_NOTHING,
           "Start nothing, as with 'create'.")
 VERB_FLAG(VERB_NO_STREAM, "no-stream", 0, NULL, CLI_NOTHING,
           "Print the list once.")
+VERB_FLAG(VERB_SIGNAL, "signal", 's', "SIGNAL", CLI_TEXT,
+          "The signal to send, such as HUP. Default: KILL.")

@@ -71,7 +71,7 @@ def other_words_work_or_get_a_hint():
                          "service logs": "app logs", "token delete": "token revoke", "secret create": "secret set", "backup list": "volume backups",
                          "port-forward": "forward", "help logs": "app logs"}.items():
         says(typed, 2, f"{meant}'?")
-    for typed, meant in {"top": "compose exec SERVICE ps", "versions": "compose releases"}.items():
+    for typed, meant in {"pause": "compose stop", "versions": "compose releases"}.items():
         says(f"compose {typed}", 1, f"'muster {meant}'")
     says("local start", 2, "only flags")
     for line, word in {"2 muster host dr": "drain", "3 muster app remove --y": "--yes", "3 muster help app ro": "rollback", "1 muster forw": "forward",

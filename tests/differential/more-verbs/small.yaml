@@ -4,4 +4,5 @@ volumes: {data: {}}
 services:
   store: {<<: *all, volumes: ["data:/data", "/anonymous"]}
   other: {<<: *all, volumes: ["/anonymous"]}
+  signalled: {<<: *all, init: false, volumes: ["${OUT}:/out"], command: [sh, -c, "trap 'say _signal hup' HUP; trap exit TERM; say _signal ready; while :; do sleep 0.2; done"]}
   spare: {<<: *all}

@@ -144,6 +144,17 @@ def measurements(p):
     see(p, "images", f"{SMALL} images store", r"(probe) +latest")
 
 
+def processes(p):
+    see(p, "top", f"{SMALL} top store", r"(?m)^(store) +1 +\w+ +\d+ +\d+ +(?:\d+ +\S+ +\S+ +\S+ +)?sleep 600")
+    p.wait("_signal")
+    see(p, "kill -s", f"{SMALL} kill -s SIGHUP signalled")
+    p.wait("_signal", 2)
+    p.say("kill -s", " ".join(p.lines("_signal")))
+    for line in "kill -s NOTHING store", "kill nobody", "kill --dry-run", "kill store", "kill -s HUP store", "kill":
+        see(p, line, f"{SMALL} {line}")
+        see(p, line, f"{SMALL} ps --services", r"\w+")
+
+
 def run(p):
     variables(p)
     orphans(p)
@@ -152,3 +163,4 @@ def run(p):
     dry_runs(p)
     creates(p)
     measurements(p)
+    processes(p)
