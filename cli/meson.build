@@ -289,6 +289,7 @@ cli_sources = files(
     'compose/local_images.c',
     'compose/create.c',
     'compose/processes.c',
+    'compose/container_events.c',
     'compose/up.c',
     'compose/version.c',
     'volumes/backups.c',

@@ -22,8 +22,6 @@ static const struct {
     {"bridge", "Use 'docker compose bridge', which needs no cluster."},
     {"commit",
      "Put the changes into a Dockerfile, and deploy it with 'muster compose up -d'."},
-    {"events",
-     "Use 'muster history' for past events, or 'muster events' to follow the cluster."},
     {"export",
      "Write a directory to a tar archive with 'muster compose cp SERVICE:PATH -'."},
     {"pause", "Use 'muster compose stop', or 'muster compose maintenance on' to keep "
@@ -64,6 +62,9 @@ static const struct {
     {"compose cp", "all", 0,
      "Leave it out, and give a container of 'run' its files through standard input or a "
      "volume."},
+    {"compose events", "since", 0, "Use 'muster history' for past events."},
+    {"compose events", "until", 0,
+     "Leave it out, and limit the time with the program 'timeout'."},
     {"compose exec", "privileged", 0,
      "Use '--user root', or 'muster compose run --cap-add NAME'."},
     {"compose ps", "orphans", 0,

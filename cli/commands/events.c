@@ -23,7 +23,9 @@ enum { TURN_MS = 500, RETRY_MS = 500, PATIENCE_MS = 60000 };
 
 struct events {
     struct cli_session *s;
-    char *app; /* show only events of this app; NULL: all */
+    char *app;              /* show only events of this app; NULL: all */
+    cli_event_cb *on_event; /* may be NULL */
+    void *arg;
     struct mu_buf line;
     bool is_over; /* the stream is closed */
     bool was_open;
@@ -81,7 +83,9 @@ static void print_event(struct events *e, const char *data, size_t len)
         json_decref(event);
         return;
     }
-    if (e->s->wants_json) {
+    if (e->on_event != NULL) {
+        e->on_event(e->arg, event);
+    } else if (e->s->wants_json) {
         print_json(e->s, event, data, len);
     } else {
         struct mu_buf text;
@@ -156,16 +160,21 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     }
 }
 
-int cli_events(struct cli_session *s)
+int cli_events_follow(struct cli_session *s, cli_event_cb *on_event, void *arg)
 {
     static const int signals[] = {SIGINT, SIGTERM, 0};
     static const struct cli_stream_user user = {on_begin, on_data, on_end, NULL};
-    struct events e = {.s = s, .answered_ms = rt_clock_now_ms(), .is_over = true};
+    struct events e = {.s = s,
+                       .on_event = on_event,
+                       .arg = arg,
+                       .answered_ms = rt_clock_now_ms(),
+                       .is_over = true};
     e.status = cli_find_master(s);
     if (e.status != CLI_DONE) {
         return e.status;
     }
-    e.app = s->args.words.count == 0 ? NULL : cli_app_id(s->args.words.v[0]);
+    e.app = on_event != NULL || s->args.words.count == 0 ? NULL
+                                                         : cli_app_id(s->args.words.v[0]);
     mu_buf_init(&e.line, EVENT_MAX);
     cli_interrupt_open(&s->interrupt, signals);
     struct cli_streams *streams = cli_streams_create(s->client);
@@ -193,4 +202,9 @@ int cli_events(struct cli_session *s)
     mu_buf_release(&e.line);
     free(e.app);
     return e.status;
+}
+
+int cli_events(struct cli_session *s)
+{
+    return cli_events_follow(s, NULL, NULL);
 }

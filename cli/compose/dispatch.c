@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "cli/compose/aliases.h"
 #include "cli/compose/config.h"
+#include "cli/compose/container_events.h"
 #include "cli/compose/copy.h"
 #include "cli/compose/create.h"
 #include "cli/compose/exec.h"
@@ -61,6 +62,7 @@ static const struct verb_row {
     {"stats", verb_stats, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"top", verb_top, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
     {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES | HAS_DRY_RUN},
+    {"events", verb_events, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},
     {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM | HAS_DRY_RUN},
     {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS | HAS_DRY_RUN},
     {"restart", verb_restart, CHANGES},

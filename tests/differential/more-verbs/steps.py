@@ -1,6 +1,7 @@
 """As ../verbs, for the verbs that need a project of their own."""
 import json
 import re
+import select
 import shutil
 
 from cluster import check, wait
@@ -155,6 +156,18 @@ def processes(p):
         see(p, line, f"{SMALL} ps --services", r"\w+")
 
 
+def events(p):
+    with p.begin("-p", "verbs-small", "events", "--json", "store") as command:
+        # Neither program says when it has begun to listen.
+        wait(lambda: not p.compose(*SMALL.split(), "start", "other", "store") and not p.compose(*SMALL.split(), "stop", "store")
+             and select.select([command.process.stdout], [], [], 0)[0], "an event arrives", 120)
+        p.compose(*SMALL.split(), "start", "store")
+        p.compose(*SMALL.split(), "stop", "other", "store")
+        command.read_until('"start"', '"die"')
+        rows = [json.loads(line) for line in p.said.split("\n")[:-1]]
+    p.say("events", sorted({(row["type"], row["service"], *sorted(row)) for row in rows}))
+
+
 def run(p):
     variables(p)
     orphans(p)
@@ -164,3 +177,4 @@ def run(p):
     creates(p)
     measurements(p)
     processes(p)
+    events(p)
