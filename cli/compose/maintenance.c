@@ -168,7 +168,7 @@ static int switch_maintenance(struct verb *v, const json_t *body)
     int status = cli_ask(v->s, body != NULL ? "PUT" : "DELETE", path, body, &reply);
     if (status == CLI_DONE && cli_reply_has_no_route(&reply)) {
         cli_error(v->s, "Maintenance mode needs masters of version 0.7.0 or later, "
-                        "without --no-projects.");
+                        "with the extension 'projects'.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&reply)) {
         status = cli_reply_explain(v->s, &reply);

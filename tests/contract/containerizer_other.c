@@ -23,7 +23,8 @@ static void fill_failing(struct mu_task_info *task)
 
 static void set_nobody(struct mu_task_info *task)
 {
-    task->command.user = mu_xstrdup("nobody");
+    /* In an image, a name of the host has no effect. */
+    task->command.user = mu_xstrdup(kit.image != NULL ? "65534:65534" : "nobody");
 }
 
 static bool is_left(const struct mu_container_id *id)

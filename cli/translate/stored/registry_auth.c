@@ -86,7 +86,7 @@ static int test_image(struct cli_session *s,
     if (status != CLI_DONE) {
         /* cli_ask() has printed the error. */
     } else if (cli_reply_has_no_route(&reply)) {
-        tests->doubt = "the leader has --no-images";
+        tests->doubt = "the leader lacks the extension 'images'";
     } else if (reply.status == 400) {
         tests->doubt = mu_arena_printf(&all->r->arena, "'%s' is no valid name", image);
     } else if (!cli_reply_is_good(&reply)) {

@@ -37,8 +37,8 @@ static inline int plug_blobs_refusal(const struct mu_host *host,
         const struct plug_pushed_calls *images = plug_pushed_find(host, &instance);
         if (images == NULL) {
             (void)mu_buf_printf(out,
-                                "The 'blob' at %s of '%s' needs the image store. Remove "
-                                "--no-images from the masters.",
+                                "The 'blob' at %s of '%s' needs the image store. Start "
+                                "the masters with the extension 'images'.",
                                 f->path, path);
             return 422;
         }
