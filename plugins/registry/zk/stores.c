@@ -141,7 +141,8 @@ static void end_store(struct mu_registry_store *s)
     if (cb != NULL) {
         cb(arg);
     }
-    if (r->is_stopping && r->stores == NULL) {
+    /* If that callback has called stop, the session is closed already. */
+    if (r->is_stopping && r->stores == NULL && r->session != NULL) {
         close_session(r);
     }
 }
