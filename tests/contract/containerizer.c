@@ -489,85 +489,85 @@ static void destroy_completes_for_a_container_that_recover_reports_as_lost(void 
 #define RULE_HONOUR "A plugin may refuse a task, but must not ignore a part of it."
 #define TEST(name, rule) TEST_WITH(name, rule, world_setup, world_teardown)
 
+static const struct contract_test tests[] = {
+    TEST(can_run_accepts_a_task_that_the_plugin_supports,
+         "can_run returns 1 for a task that the plugin can run. If the plugin needs "
+         "an image, give image=NAME."),
+    TEST(can_run_refuses_an_impossible_task_with_a_reason,
+         "can_run refuses a container of the plugin's kind that cannot run, with a "
+         "reason in err."),
+    TEST(task_with_arguments_is_refused_or_gets_them_as_they_are, RULE_HONOUR),
+    TEST(task_with_a_user_is_refused_or_runs_as_that_user, RULE_HONOUR),
+    TEST(task_with_a_volume_is_refused_or_writes_to_it, RULE_HONOUR),
+    TEST(task_that_cannot_run_anywhere_is_refused, RULE_HONOUR),
+    TEST(exit_of_a_command_is_reported_with_its_status,
+         "The event exited has the command's wait status, as waitpid gives it."),
+    TEST(output_is_in_the_sandbox_files_when_the_exit_is_reported,
+         "The container's output, and nothing else, is in the files stdout and "
+         "stderr of the sandbox before the event exited."),
+    TEST(output_is_appended_to_the_files,
+         "The files stdout and stderr keep what they had before the launch."),
+    TEST(much_output_arrives_whole_and_in_order,
+         "The files stdout and stderr get all output, in order."),
+    TEST(environment_reaches_the_command,
+         "The container gets the variables of spec->env."),
+    TEST(mesos_sandbox_variable_points_to_the_writable_sandbox,
+         "MESOS_SANDBOX names the sandbox as the container sees it, and the "
+         "container can write there."),
+    TEST(failed_launch_has_a_reason_and_leaves_nothing_behind,
+         "A launch that fails has a negative status and a text. It leaves nothing "
+         "behind, and no event exited follows."),
+    TEST(signal_reaches_the_command,
+         "kill sends the given signal to the command, "
+         "and the event exited then has was_killed."),
+    TEST(program_in_nested_shells_has_time_to_handle_sigterm,
+         "SIGTERM reaches a program inside nested shells, and the container lives "
+         "until that program has handled it."),
+    TEST(signal_to_an_ended_or_unknown_container_is_refused,
+         "kill returns -ESRCH for a container that has ended or is unknown."),
+    TEST(destroy_stops_a_running_container_and_reports_its_exit_first,
+         "destroy ends a container that ignores SIGTERM, and reports exited before "
+         "its callback."),
+    TEST(destroy_of_an_ended_container_removes_it,
+         "destroy removes all remains of a container that has ended."),
+    TEST(destroy_of_an_unknown_container_succeeds,
+         "destroy of an unknown container succeeds."),
+    TEST(destroy_twice_answers_twice,
+         "Each call of destroy gets its callback, also while another one is pending."),
+    TEST(destroy_during_launch_answers_both_calls_and_leaves_nothing_behind,
+         "destroy during a launch answers both calls, and leaves nothing behind. "
+         "exited comes only if the launch has succeeded."),
+    TEST(many_containers_run_at_the_same_time,
+         "Containers that start at the same time keep their own output and exit "
+         "status."),
+    TEST(exceeded_memory_limit_is_reported_as_oom,
+         "A container that exceeds its memory limit is reported with oom."),
+    TEST(usage_of_a_running_container_has_cpu_time_memory_and_processes,
+         "usage reports the CPU time, the memory and the processes of a running "
+         "container."),
+    TEST(usage_of_an_unknown_container_is_refused,
+         "usage returns -ESRCH for an unknown container."),
+    TEST(running_container_is_taken_over_after_a_restart,
+         "A container outlives stop, and recover of the next instance takes it over."),
+    TEST(exit_while_the_agent_is_down_is_reported_with_its_status,
+         "A container that has ended while the agent was down is reported with its "
+         "wait status."),
+    TEST(output_over_restarts_is_neither_lost_nor_doubled,
+         "Output is neither lost nor repeated when the agent restarts."),
+    TEST(container_unknown_to_the_agent_is_destroyed_after_a_restart,
+         "recover destroys all containers with this agent's label that are not in "
+         "its list."),
+    TEST(recover_tells_vanished_containers_from_those_that_never_started,
+         "recover reports each known container that is gone. If it was launched, its "
+         "exit has no status. Otherwise it has no exit."),
+    TEST(stop_answers_pending_launches_and_destroys,
+         "After stop, the plugin has no callback left, so it answers pending calls "
+         "first."),
+    TEST(destroy_completes_for_a_container_that_recover_reports_as_lost,
+         "The agent may call destroy inside the callback on_each of recover."),
+};
+
 void containerizer_suite(void)
 {
-    const struct contract_test tests[] = {
-        TEST(can_run_accepts_a_task_that_the_plugin_supports,
-             "can_run returns 1 for a task that the plugin can run. If the plugin needs "
-             "an image, give image=NAME."),
-        TEST(can_run_refuses_an_impossible_task_with_a_reason,
-             "can_run refuses a container of the plugin's kind that cannot run, with a "
-             "reason in err."),
-        TEST(task_with_arguments_is_refused_or_gets_them_as_they_are, RULE_HONOUR),
-        TEST(task_with_a_user_is_refused_or_runs_as_that_user, RULE_HONOUR),
-        TEST(task_with_a_volume_is_refused_or_writes_to_it, RULE_HONOUR),
-        TEST(task_that_cannot_run_anywhere_is_refused, RULE_HONOUR),
-        TEST(exit_of_a_command_is_reported_with_its_status,
-             "The event exited has the command's wait status, as waitpid gives it."),
-        TEST(output_is_in_the_sandbox_files_when_the_exit_is_reported,
-             "The container's output, and nothing else, is in the files stdout and "
-             "stderr of the sandbox before the event exited."),
-        TEST(output_is_appended_to_the_files,
-             "The files stdout and stderr keep what they had before the launch."),
-        TEST(much_output_arrives_whole_and_in_order,
-             "The files stdout and stderr get all output, in order."),
-        TEST(environment_reaches_the_command,
-             "The container gets the variables of spec->env."),
-        TEST(mesos_sandbox_variable_points_to_the_writable_sandbox,
-             "MESOS_SANDBOX names the sandbox as the container sees it, and the "
-             "container can write there."),
-        TEST(failed_launch_has_a_reason_and_leaves_nothing_behind,
-             "A launch that fails has a negative status and a text. It leaves nothing "
-             "behind, and no event exited follows."),
-        TEST(signal_reaches_the_command, "kill sends the given signal to the command, "
-                                         "and the event exited then has was_killed."),
-        TEST(program_in_nested_shells_has_time_to_handle_sigterm,
-             "SIGTERM reaches a program inside nested shells, and the container lives "
-             "until that program has handled it."),
-        TEST(signal_to_an_ended_or_unknown_container_is_refused,
-             "kill returns -ESRCH for a container that has ended or is unknown."),
-        TEST(destroy_stops_a_running_container_and_reports_its_exit_first,
-             "destroy ends a container that ignores SIGTERM, and reports exited before "
-             "its callback."),
-        TEST(destroy_of_an_ended_container_removes_it,
-             "destroy removes all remains of a container that has ended."),
-        TEST(destroy_of_an_unknown_container_succeeds,
-             "destroy of an unknown container succeeds."),
-        TEST(
-            destroy_twice_answers_twice,
-            "Each call of destroy gets its callback, also while another one is pending."),
-        TEST(destroy_during_launch_answers_both_calls_and_leaves_nothing_behind,
-             "destroy during a launch answers both calls, and leaves nothing behind. "
-             "exited comes only if the launch has succeeded."),
-        TEST(many_containers_run_at_the_same_time,
-             "Containers that start at the same time keep their own output and exit "
-             "status."),
-        TEST(exceeded_memory_limit_is_reported_as_oom,
-             "A container that exceeds its memory limit is reported with oom."),
-        TEST(usage_of_a_running_container_has_cpu_time_memory_and_processes,
-             "usage reports the CPU time, the memory and the processes of a running "
-             "container."),
-        TEST(usage_of_an_unknown_container_is_refused,
-             "usage returns -ESRCH for an unknown container."),
-        TEST(
-            running_container_is_taken_over_after_a_restart,
-            "A container outlives stop, and recover of the next instance takes it over."),
-        TEST(exit_while_the_agent_is_down_is_reported_with_its_status,
-             "A container that has ended while the agent was down is reported with its "
-             "wait status."),
-        TEST(output_over_restarts_is_neither_lost_nor_doubled,
-             "Output is neither lost nor repeated when the agent restarts."),
-        TEST(container_unknown_to_the_agent_is_destroyed_after_a_restart,
-             "recover destroys all containers with this agent's label that are not in "
-             "its list."),
-        TEST(recover_tells_vanished_containers_from_those_that_never_started,
-             "recover reports each known container that is gone. If it was launched, its "
-             "exit has no status. Otherwise it has no exit."),
-        TEST(stop_answers_pending_launches_and_destroys,
-             "After stop, the plugin has no callback left, so it answers pending calls "
-             "first."),
-        TEST(destroy_completes_for_a_container_that_recover_reports_as_lost,
-             "The agent may call destroy inside the callback on_each of recover."),
-    };
     runner_run(tests, MU_COUNT_OF(tests));
 }

@@ -110,9 +110,9 @@ static void add_variables(struct mu_prng *dice, struct run *r, struct mu_buf *se
         mu_pairs_add(&r->env, name, name);
     }
     /* Programs and runtimes have their own values for some names. */
-    mu_pairs_add(&r->env, "HOME", "/home/task");
+    mu_pairs_add(&r->env, "HOME", "/of/task");
     mu_pairs_add(&r->env, "value", "last");
-    mu_buf_printf(seen, "<%s> VALUE_1 /home/task last unset\n",
+    mu_buf_printf(seen, "<%s> VALUE_1 /of/task last unset\n",
                   has_value ? mu_buf_str(&value) : "unset");
 }
 

@@ -762,87 +762,88 @@ static void acknowledged_commits_survive_a_restart_if_the_plugin_is_durable(void
     close_store(&s);
 }
 
+#define TEST(name, rule) TEST_WITH(name, rule, stores_setup, stores_teardown)
+static const struct contract_test tests[] = {
+    TEST(new_store_is_empty,
+         "recover of a store that was never written succeeds, without entries. Each "
+         "test needs an empty place: put '@' into a flag's value."),
+    TEST(entries_come_in_key_order_whatever_order_they_were_put_in,
+         "recover passes the entries in the order of strcmp, which compares bytes "
+         "and ignores the locale."),
+    TEST(operations_of_a_batch_are_applied_in_the_order_given,
+         "The operations of a commit apply in their order, so the last one for a key "
+         "wins. Deleting a missing key is no error."),
+    TEST(empty_batch_and_empty_value_are_fine,
+         "A commit may have no operations, and an empty value is not a deletion."),
+    TEST(values_are_bytes_and_are_copied,
+         "Values are bytes, including NUL. The plugin copies the operations before "
+         "commit returns."),
+    TEST(batch_over_a_limit_is_refused_with_the_limit_and_changes_nothing,
+         "commit refuses what mu_registry_check_ops refuses, and accepts the longest "
+         "key and the largest value."),
+    TEST(commit_before_recover_has_answered_is_refused,
+         "commit returns MU_E_INVALID until recover has succeeded."),
+    TEST(pipelined_commits_are_answered_in_order_and_all_stored,
+         "The owner may commit again before the last commit is acknowledged. Commits "
+         "and their callbacks keep the order of the calls."),
+    TEST(stores_with_different_names_are_separate,
+         "Stores with different names have their own keys and their own epoch."),
+    TEST(lower_epoch_is_fenced_and_the_same_one_is_not,
+         "recover with a lower epoch than the store has seen fails with MU_E_FENCED. "
+         "The same epoch may recover again."),
+    TEST(newer_epoch_fences_the_writer_before_it,
+         "After recover with a newer epoch, commits of earlier epochs fail with "
+         "MU_E_FENCED. The database must check the epoch, because the old writer may "
+         "be on another host."),
+    TEST(empty_commit_of_an_earlier_epoch_is_fenced,
+         "Commits of earlier epochs fail with MU_E_FENCED, also if they have no "
+         "operations."),
+    TEST(second_instance_has_the_entries_and_the_epoch,
+         "All masters of a shared registry see the same entries and the same epoch."),
+    TEST(next_reads_in_order_until_another_writer_comes,
+         "next finds the entries in the order of their keys. It fails before "
+         "recover, and never shows changes of a later writer."),
+    TEST(commit_under_way_at_the_fence_is_either_done_or_refused,
+         "A commit that overlaps a takeover either succeeds and is seen by the new "
+         "writer, or fails with MU_E_FENCED and changes nothing."),
+    TEST(recover_overtaken_by_a_newer_one_is_fenced,
+         "If two masters recover at the same time, the higher epoch becomes the only "
+         "writer."),
+    TEST(fenced_store_writes_again_after_a_recover_of_a_higher_epoch,
+         "A fenced store becomes the writer again through recover with a higher "
+         "epoch."),
+    TEST(reopened_store_has_its_entries_and_its_epoch,
+         "A store keeps its entries and its epoch when it is closed."),
+    TEST(all_pending_calls_are_answered_before_the_store_is_closed,
+         "Each pending call gets its callback before the callback of close runs. It "
+         "is either carried out or cancelled with -ECANCELED."),
+    TEST(store_that_never_recovered_can_be_closed,
+         "close works without a recover before it."),
+    TEST(callbacks_may_commit_recover_and_close,
+         "The owner may call commit, recover and close inside a callback."),
+    TEST(stop_may_come_inside_the_callback_of_close,
+         "The owner may stop the plugin as soon as its last store is closed."),
+    TEST(stop_answers_the_pending_commit_of_an_open_store,
+         "After stop, the plugin has no callback left, so it answers pending calls "
+         "first."),
+    TEST(describe_and_explain_work_on_open_and_closed_stores,
+         "describe and explain work for any store, also if it is not open. explain "
+         "appends nothing while the store works."),
+    TEST(thousands_of_entries_come_back,
+         "recover passes all entries, however many there are."),
+    TEST(a_batch_of_thousands_of_entries_is_applied_completely_and_in_order,
+         "A commit has no limit on its number of operations. If the database limits "
+         "its transactions, stage the operations, or refuse the commit with -E2BIG."),
+    TEST(all_limits_may_be_reached_at_once,
+         "A commit may have many of the longest keys, and several of the largest "
+         "values. The plugin stores it, or refuses it with -E2BIG."),
+    TEST(acknowledged_commits_survive_a_restart_if_the_plugin_is_durable,
+         "A durable registry keeps its entries and its epoch over a restart. One "
+         "with MU_REGISTRY_PRIVATE starts empty."),
+};
+
 void registry_suite(void)
 {
-#define TEST(name, rule) TEST_WITH(name, rule, stores_setup, stores_teardown)
-    const struct contract_test tests[] = {
-        TEST(new_store_is_empty,
-             "recover of a store that was never written succeeds, without entries. Each "
-             "test needs an empty place: put '@' into a flag's value."),
-        TEST(entries_come_in_key_order_whatever_order_they_were_put_in,
-             "recover passes the entries in the order of strcmp, which compares bytes "
-             "and ignores the locale."),
-        TEST(operations_of_a_batch_are_applied_in_the_order_given,
-             "The operations of a commit apply in their order, so the last one for a key "
-             "wins. Deleting a missing key is no error."),
-        TEST(empty_batch_and_empty_value_are_fine,
-             "A commit may have no operations, and an empty value is not a deletion."),
-        TEST(values_are_bytes_and_are_copied,
-             "Values are bytes, including NUL. The plugin copies the operations before "
-             "commit returns."),
-        TEST(batch_over_a_limit_is_refused_with_the_limit_and_changes_nothing,
-             "commit refuses what mu_registry_check_ops refuses, and accepts the longest "
-             "key and the largest value."),
-        TEST(commit_before_recover_has_answered_is_refused,
-             "commit returns MU_E_INVALID until recover has succeeded."),
-        TEST(pipelined_commits_are_answered_in_order_and_all_stored,
-             "The owner may commit again before the last commit is acknowledged. Commits "
-             "and their callbacks keep the order of the calls."),
-        TEST(stores_with_different_names_are_separate,
-             "Stores with different names have their own keys and their own epoch."),
-        TEST(lower_epoch_is_fenced_and_the_same_one_is_not,
-             "recover with a lower epoch than the store has seen fails with MU_E_FENCED. "
-             "The same epoch may recover again."),
-        TEST(newer_epoch_fences_the_writer_before_it,
-             "After recover with a newer epoch, commits of earlier epochs fail with "
-             "MU_E_FENCED. The database must check the epoch, because the old writer may "
-             "be on another host."),
-        TEST(empty_commit_of_an_earlier_epoch_is_fenced,
-             "Commits of earlier epochs fail with MU_E_FENCED, also if they have no "
-             "operations."),
-        TEST(second_instance_has_the_entries_and_the_epoch,
-             "All masters of a shared registry see the same entries and the same epoch."),
-        TEST(next_reads_in_order_until_another_writer_comes,
-             "next finds the entries in the order of their keys. It fails before "
-             "recover, and never shows changes of a later writer."),
-        TEST(commit_under_way_at_the_fence_is_either_done_or_refused,
-             "A commit that overlaps a takeover either succeeds and is seen by the new "
-             "writer, or fails with MU_E_FENCED and changes nothing."),
-        TEST(recover_overtaken_by_a_newer_one_is_fenced,
-             "If two masters recover at the same time, the higher epoch becomes the only "
-             "writer."),
-        TEST(fenced_store_writes_again_after_a_recover_of_a_higher_epoch,
-             "A fenced store becomes the writer again through recover with a higher "
-             "epoch."),
-        TEST(reopened_store_has_its_entries_and_its_epoch,
-             "A store keeps its entries and its epoch when it is closed."),
-        TEST(all_pending_calls_are_answered_before_the_store_is_closed,
-             "Each pending call gets its callback before the callback of close runs. It "
-             "is either carried out or cancelled with -ECANCELED."),
-        TEST(store_that_never_recovered_can_be_closed,
-             "close works without a recover before it."),
-        TEST(callbacks_may_commit_recover_and_close,
-             "The owner may call commit, recover and close inside a callback."),
-        TEST(stop_may_come_inside_the_callback_of_close,
-             "The owner may stop the plugin as soon as its last store is closed."),
-        TEST(stop_answers_the_pending_commit_of_an_open_store,
-             "After stop, the plugin has no callback left, so it answers pending calls "
-             "first."),
-        TEST(describe_and_explain_work_on_open_and_closed_stores,
-             "describe and explain work for any store, also if it is not open. explain "
-             "appends nothing while the store works."),
-        TEST(thousands_of_entries_come_back,
-             "recover passes all entries, however many there are."),
-        TEST(a_batch_of_thousands_of_entries_is_applied_completely_and_in_order,
-             "A commit has no limit on its number of operations. If the database limits "
-             "its transactions, stage the operations, or refuse the commit with -E2BIG."),
-        TEST(all_limits_may_be_reached_at_once,
-             "A commit may have many of the longest keys, and several of the largest "
-             "values. The plugin stores it, or refuses it with -E2BIG."),
-        TEST(acknowledged_commits_survive_a_restart_if_the_plugin_is_durable,
-             "A durable registry keeps its entries and its epoch over a restart. One "
-             "with MU_REGISTRY_PRIVATE starts empty."),
-    };
     stores_prepare();
     runner_run(tests, MU_COUNT_OF(tests));
     registry_safety_suite();
