@@ -328,14 +328,16 @@ static struct subject *reopen(size_t store, size_t master)
 static const struct map *take_over(size_t store, size_t master, uint64_t epoch_step)
 {
     struct store *s = &m->stores[store];
-    uint64_t end_ms = kit.host->now_ms(kit.host) + kit.limit_ms;
+    uint64_t end_ms = kit.host->now_ms(kit.host) + kit.lease_ms;
     s->tried_epoch += epoch_step;
     /* Every other time, a store that is open stays open, whatever has happened to it. */
     bool stays_open = subjects[store][master].store != NULL && s->tried_epoch % 2 == 0;
     writers[store] = stays_open ? &subjects[store][master] : reopen(store, master);
     const struct recovery *r = recover(writers[store], s->tried_epoch);
-    while (registry_store_is_away(r->answer.status) &&
-           kit.host->now_ms(kit.host) < end_ms) {
+    /* The first tries do not depend on the time, because the machine may have stalled. */
+    for (int tries = 0; registry_store_is_away(r->answer.status) &&
+                        (tries < 10 || kit.host->now_ms(kit.host) < end_ms);
+         tries++) {
         kit_sleep(&kit, faults.first > 0 ? 1 : 100);
         r = recover(reopen(store, master), ++s->tried_epoch);
     }
