@@ -410,7 +410,7 @@ def a_job_is_pruned_after_its_app_has_changed(c):
     r.run("apply -f k.yaml --prune", 1, "--prune would delete it")
     write("env: {A: b}", "")
     r.run("apply -f k.yaml --prune --detach", 0, "delete the job k.migrate")
-    wait(lambda: c.app("k/web")["env"] and not c.get("/v2/deployments"), "the app is changed beside the running job")
+    wait(lambda: c.app("k/web")["env"] and "/k/web" not in str(c.get("/v2/deployments")), "the app is changed beside the running job")
     check(job(c, "k.slow")["activeRuns"], "the deletion waits for the run")
     c.accepted("POST", f"/muster/jobs/k.slow/runs/{job(c, 'k.slow')['activeRuns'][0]['id']}/stop", {})
     wait(lambda: "k.slow" not in job_ids(c, "k"), "the job goes when its run has ended")
