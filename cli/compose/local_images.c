@@ -91,6 +91,16 @@ static void remove_local_image(struct verb *v, const char *name)
     }
 }
 
+/* The caller frees the result. */
+static char *default_image_name(const char *project, const char *service)
+{
+    char *name = mu_xasprintf("%s-%s", project, service);
+    for (char *at = name; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return name;
+}
+
 void verb_remove_local_images(struct verb *v)
 {
     const char *name, *project = cli_text(json_object_get(v->outline, "config"), "name");
@@ -100,10 +110,7 @@ void verb_remove_local_images(struct verb *v)
     json_object_foreach (services, name, service) {
         const char *image = cli_text(service, "image");
         if (image[0] == '\0') {
-            mu_auto_free char *built = mu_xasprintf("%s-%s", project, name);
-            for (char *at = built; *at != '\0'; at++) {
-                *at = (char)tolower((unsigned char)*at);
-            }
+            mu_auto_free char *built = default_image_name(project, name);
             remove_local_image(v, built);
         } else if (removes_all) {
             remove_local_image(v, image);

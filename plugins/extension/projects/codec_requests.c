@@ -205,8 +205,12 @@ static bool read_volume_names(const json_t *list, struct mu_strings *out)
     return json_is_array(list);
 }
 
+/* `counts` may be NULL. */
 static bool read_replicas(const json_t *counts, struct prj_order *out)
 {
+    if (counts == NULL || out->action != PRJ_DO_STOP) {
+        return counts == NULL;
+    }
     for (size_t i = 0; i < out->services.count; i++) {
         json_int_t count =
             json_integer_value(json_object_get(counts, out->services.v[i]));
@@ -277,8 +281,7 @@ static int read_order(const struct mu_http_request *req,
             err, MU_E_INVALID,
             "'volumes' must list the names of the volumes that 'remove' may delete.");
     }
-    if (replicas != NULL &&
-        (out->action != PRJ_DO_STOP || !read_replicas(replicas, out))) {
+    if (!read_replicas(replicas, out)) {
         return mu_fail(err, MU_E_INVALID,
                        "'replicas' is only for 'stop', and must give each of 'services' "
                        "a positive number.");
