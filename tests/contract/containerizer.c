@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "containers/abilities.h"
 #include "contract/containers.h"
 #include "contract/report.h"
 #include "contract/suites.h"
@@ -489,6 +490,45 @@ static void destroy_completes_for_a_container_that_recover_reports_as_lost(void 
 #define RULE_HONOUR "A plugin may refuse a task, but must not ignore a part of it."
 #define TEST(name, rule) TEST_WITH(name, rule, world_setup, world_teardown)
 
+/* The verdict must not suggest that this program has tested all that a plugin claims. */
+static void abilities_without_tests(void **state)
+{
+    const struct mu_containerizer_ops *ops = ((struct world *)*state)->ops;
+    const uint32_t has = plug_abilities_of(ops, kit.instance);
+    const uint32_t declared = ops->abilities != NULL ? ops->abilities(kit.instance) : 0;
+    const struct {
+        bool is_claimed;
+        const char *name;
+    } rows[] = {
+        {(declared & MU_CONTAINERIZER_PRIVATE_NETWORK) != 0, "the private network"},
+        {(declared & PLUG_SETTING_ABILITIES) != 0, "the settings that need an ability"},
+        {(declared & MU_CONTAINERIZER_OPENS_SUBPATHS) != 0, "subpaths"},
+        {(declared & MU_CONTAINERIZER_KEEPS_LOGS) != 0, "the limits and times of logs"},
+        {(declared & MU_CONTAINERIZER_ADMITS_USERS) != 0, "private directories"},
+        {(declared & MU_CONTAINERIZER_NESTING) != 0, "nesting"},
+        {(has & MU_CONTAINERIZER_ATTACH) != 0, "attach"},
+        {(has & MU_CONTAINERIZER_INSPECT) != 0, "inspect"},
+        {(has & MU_CONTAINERIZER_REHEARSE) != 0, "rehearse"},
+        {(has & MU_CONTAINERIZER_DIRECTORIES) != 0, "directories"},
+        {ops->update != NULL, "update"},
+        {ops->progress != NULL, "progress"},
+        {ops->prune_images != NULL, "prune_images"},
+        {ops->prepare != NULL, "prepare"},
+        {ops->resolve != NULL, "resolve"},
+    };
+    MU_AUTO_BUF(gap, REPORT_TEXT);
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        if (rows[i].is_claimed) {
+            (void)mu_buf_printf(&gap, "%s, ", rows[i].name);
+        }
+    }
+    if (gap.len > 0) {
+        (void)mu_buf_puts(&gap, "for which there is no test (test them yourself, and add "
+                                "skip=abilities_without_tests)");
+    }
+    report_skip(gap.len > 0 ? mu_buf_str(&gap) : NULL);
+}
+
 static const struct contract_test tests[] = {
     TEST(can_run_accepts_a_task_that_the_plugin_supports,
          "can_run returns 1 for a task that the plugin can run. If the plugin needs "
@@ -565,6 +605,7 @@ static const struct contract_test tests[] = {
          "first."),
     TEST(destroy_completes_for_a_container_that_recover_reports_as_lost,
          "The agent may call destroy inside the callback on_each of recover."),
+    TEST_WITH(abilities_without_tests, NULL, world_setup, world_teardown),
 };
 
 void containerizer_suite(void)

@@ -3,6 +3,7 @@
  * the environment of the tests.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -16,10 +17,12 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "containers/abilities.h"
 #include "contract/containers.h"
 #include "contract/programs.h"
 #include "contract/report.h"
 #include "contract/suites.h"
+#include "kit/files.h"
 
 #define PIECE (64u << 10)
 
@@ -240,6 +243,73 @@ static void program_runs_as_the_tasks_user(void **state)
     program_release(&p);
 }
 
+/* Only `compose exec` and `compose cp` use these abilities. */
+static struct run *run_idle_with(struct world *w, uint32_t ability, const char *gap)
+{
+    if ((plug_abilities_of(w->ops, kit.instance) & ability) == 0) {
+        report_unclaimed(gap);
+    }
+    struct run *r = run_idle(w);
+    if (r->task->container.type != MU_CONTAINER_DOCKER) {
+        skip();
+    }
+    return r;
+}
+
+static void program_gets_the_user_and_directory_of_its_spec(void **state)
+{
+    struct run *r = run_idle_with(*state, MU_CONTAINERIZER_EXEC_OPTIONS,
+                                  "exec options (not declared)");
+    struct program p;
+    program_begin(&p, r, "id -u; id -g; pwd",
+                  (struct mu_exec_spec){.user = "7:8", .workdir = "/proc"});
+    program_wait(&p);
+    assert_string_equal(mu_buf_str(&p.out), "7\n8\n/proc\n");
+    program_release(&p);
+}
+
+static void detached_program_goes_on_after_its_end_is_reported(void **state)
+{
+    struct run *r = run_idle_with(*state, MU_CONTAINERIZER_EXEC_OPTIONS,
+                                  "exec options (not declared)");
+    struct program p;
+    program_begin(
+        &p, r,
+        "cd $MESOS_SANDBOX; while [ ! -e go ]; do sleep 0.05; done; echo alive >>stderr",
+        (struct mu_exec_spec){.detaches = true});
+    program_wait(&p);
+    program_assert_exit_code(&p, 0);
+    run_make_file(r, "go");
+    run_wait_for_text(r, "stderr", "alive");
+    program_release(&p);
+}
+
+static void found_process_has_the_containers_files_and_cgroup(void **state)
+{
+    struct world *w = *state;
+    struct run *r = run_idle_with(w, MU_CONTAINERIZER_FIND_PROCESS,
+                                  "find_process (the plugin has none)");
+    struct mu_container_process found = {0};
+    struct mu_error err;
+    struct program p;
+    char groups[2048] = "", own[2048] = "";
+    assert_int_equal(w->ops->find_process(kit.instance, &r->id, &found, &err), 0);
+    program_run(&p, r, "echo inside >/found-by-the-contract");
+    program_assert_exit_code(&p, 0);
+    mu_auto_free char *file =
+        mu_xasprintf("/proc/%lld/root/found-by-the-contract", (long long)found.pid);
+    mu_auto_free char *path = mu_xasprintf("/proc/%lld/cgroup", (long long)found.pid);
+    require(access(file, F_OK) == 0,
+            "The process %lld does not see a file that the container has made.",
+            (long long)found.pid);
+    (void)plug_read_file(AT_FDCWD, path, groups, sizeof(groups));
+    (void)plug_read_file(AT_FDCWD, "/proc/self/cgroup", own, sizeof(own));
+    require(strstr(groups, found.cgroup) != NULL && strstr(own, found.cgroup) == NULL,
+            "\"%s\" must be in %s, and not in the cgroups of other processes.",
+            found.cgroup, path);
+    program_release(&p);
+}
+
 static void container_usage_includes_the_programs_memory_and_cpu_time(void **state)
 {
     struct program p;
@@ -434,6 +504,9 @@ void exec_suite(void)
         TEST(variables_of_the_exec_spec_override_the_tasks_environment),
         TEST(program_has_the_tasks_directory_user_limits_and_namespaces),
         TEST(program_runs_as_the_tasks_user),
+        TEST(program_gets_the_user_and_directory_of_its_spec),
+        TEST(detached_program_goes_on_after_its_end_is_reported),
+        TEST(found_process_has_the_containers_files_and_cgroup),
         TEST(container_usage_includes_the_programs_memory_and_cpu_time),
         TEST(kill_ends_all_processes_that_the_program_started),
         TEST(timeout_ends_all_processes_that_the_program_started),

@@ -8,6 +8,7 @@ endif
 if dep_cmocka.found() and has_tests
     # The time limit is for a busy machine. The seed is fixed, so that a failure can be repeated.
     patience = ['timeout=120', 'random=1', 'seed=1']
+    tested_elsewhere = 'skip=abilities_without_tests' # by the integration tests
     # Only root can test users.
     as_anybody = ['-c', 'set -f; exec "$0" "$@" $([ "$(id -u)" = 0 ] || echo "skip=*_the_tasks_user")', contract]
     # [kind, plugin, name of the run, arguments]
@@ -42,10 +43,11 @@ if dep_cmocka.found() and has_tests
     # These suites run real containers. Without a Docker engine, with-dockerd skips its test, or fails it if MU_REQUIRE contains "docker".
     foreach name, suffix : {'containerizer': '', 'exec': '_exec', 'terminal': '_terminal'}
         variant = suffix == '' ? [] : ['variant']
+        own = [patience, suffix == '' ? tested_elsewhere : []]
         if 'containerizer_docker' in plugin_targets
             test('containerizer_docker' + suffix, find_program('../integration/with-dockerd'),
                 args: ['sh', '-c', '"$0" "$@" --docker_socket="$MUSTER_TEST_DOCKER_SOCKET"',
-                    contract, plugin_targets['containerizer_docker'], 'suite=' + name, patience],
+                    contract, plugin_targets['containerizer_docker'], 'suite=' + name, own],
                 depends: plugin_targets['containerizer_docker'], suite: ['contract', 'root', 'docker', 'docker_28'] + variant, timeout: 300)
         endif
         if 'containerizer_mesos' in plugin_targets
@@ -53,10 +55,10 @@ if dep_cmocka.found() and has_tests
             program = suffix == '' ? contract : find_program('sh')
             first_args = suffix == '' ? [] : as_anybody
             test('containerizer_mesos' + suffix, program,
-                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg],
+                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, own, helper_arg],
                 depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'], timeout: 120)
             test('containerizer_mesos_posix' + suffix, program,
-                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, patience, helper_arg, '--launcher=posix'], env: ['MU_NATIVE_POSIX=1'],
+                args: [first_args, plugin_targets['containerizer_mesos'], 'suite=' + name, own, helper_arg, '--launcher=posix'], env: ['MU_NATIVE_POSIX=1'],
                 depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'] + variant, timeout: 120)
         endif
     endforeach
@@ -74,7 +76,7 @@ if dep_cmocka.found() and has_tests
         test('containerizer_external_model', contract, depends: plugin_targets['containerizer_external'],
             args: [plugin_targets['containerizer_external'], 'suite=model', patience, sample], suite: ['contract', 'root', 'variant'], timeout: 300)
         test('containerizer_external', contract, depends: plugin_targets['containerizer_external'],
-            args: [plugin_targets['containerizer_external'], 'suite=containerizer', patience, sample],
+            args: [plugin_targets['containerizer_external'], 'suite=containerizer', patience, tested_elsewhere, sample],
             suite: 'contract', timeout: 120)
     endif
 endif

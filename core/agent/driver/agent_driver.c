@@ -17,6 +17,8 @@
 
 #include <muster/time.h>
 
+#include <muster/plugin.h>
+
 #include "agent/codec/agent_json.h"
 #include "agent/driver/attach/attacher.h"
 #include "agent/driver/channel_dialer.h"
@@ -40,7 +42,6 @@
 #include "base/vec.h"
 #include "containers/abilities.h"
 #include "domain/resource_forms.h"
-#include "flags/defaults.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
 #include "probe/prober.h"
@@ -358,9 +359,11 @@ static void prepare(struct agent_driver *r, const struct agent_effect *fx)
     struct mu_resources borrowed = {0};
     /* The machine has found these volumes, and keeps them until the task has ended. */
     (void)!resources_borrowed(fx->task, agent_reserved(r->machine), &borrowed, NULL);
-    bool is_native = strcmp(fx->containerizer, plugin_defaults.native) == 0;
+    const struct agent_containerizer *by = find_containerizer(r, fx->containerizer);
+    bool admits = by != NULL && (plug_abilities_of(by->ops, by->instance) &
+                                 MU_CONTAINERIZER_ADMITS_USERS) != 0;
     const struct sandbox_wish wish = {.dir = fx->sandbox,
-                                      .needs_admission = !is_native,
+                                      .needs_admission = !admits,
                                       .borrowed = &borrowed,
                                       .fetched = fetched,
                                       .user = fx->task->command.user,

@@ -47,8 +47,8 @@ struct mu_mount {
      * source is the agent's safe place for it. */
     char *volume, *subpath;
     bool is_pinned;
-    /* Optional. Names the image for the kit's containers/refill.h, which seeds a source
-     * again if nobody has changed it. */
+    /* Optional. Names the image for containers/refill.h of muster-containers, which seeds
+     * a source again if nobody has changed it. */
     char *refill_image;
 };
 

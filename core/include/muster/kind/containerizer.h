@@ -198,15 +198,19 @@ enum mu_containerizer_abilities {
     MU_CONTAINERIZER_EXEC_OPTIONS = 1u << 16, /* see struct mu_exec_spec */
     /* The plugin runs a nested container of Mesos' API in its parent's namespaces. */
     MU_CONTAINERIZER_NESTING = 1u << 17,
-    /* With the last two, the plugin takes work over from the agent.
+    /* With the last three, the plugin takes work over from the agent.
      *
      * The plugin follows no link below the volume of a mu_task_subpath(). Otherwise an
      * agent that is root binds the subpath where no task can change it, and gives the
      * plugin that place as the host path. */
     MU_CONTAINERIZER_OPENS_SUBPATHS = 1u << 18,
     /* The plugin limits the files stdout and stderr, and records the times of their
-     * lines, as the kit's containers/output_limit.h and output_times.h describe. */
+     * lines, as containers/output_limit.h and output_times.h of the package
+     * muster-containers describe. */
     MU_CONTAINERIZER_KEEPS_LOGS = 1u << 19,
+    /* The plugin lets the user of a task without an image pass the agent's private
+     * directories, as containers/private_dirs.h describes. */
+    MU_CONTAINERIZER_ADMITS_USERS = 1u << 20,
 };
 
 /* Since 0.14. A client's connection to the command of a container. The functions are like
