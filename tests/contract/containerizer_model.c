@@ -644,6 +644,33 @@ static void random_operations_with_users_match_the_model(void **state)
     run_model(USERS_TOO);
 }
 
+/* With this variable, the GNU C library prints the user of each program that it loads. */
+static void variables_of_tasks_with_users_reach_no_program_of_root(void **state)
+{
+    w = *state;
+    struct mu_error err = {.text = "no reason given"};
+    if (geteuid() != 0) {
+        report_skip("users (run as root)");
+    }
+    struct run *r = run_new(w);
+    factory->fill(r->task, "echo done");
+    factory->set_nobody(r->task);
+    mu_pairs_add(&r->env, "LD_SHOW_AUXV", "1");
+    assert_int_equal(chown(r->sandbox, NOBODY, NOBODY), 0);
+    assert_int_equal(chmod(kit.host->work_dir(kit.host), 0711), 0);
+    const struct mu_container_spec spec = run_spec(r);
+    if (w->ops->can_run(kit.instance, &spec, &err) <= 0 || run_try_launch(r) < 0) {
+        report_skip("users (the plugin refuses them)");
+    }
+    run_wait_for_text(r, "stdout", "done");
+    mu_auto_free char *out = run_read_file(r, "stdout");
+    for (const char *at = out; (at = strstr(at, "AT_EUID:")) != NULL;) {
+        at += strlen("AT_EUID:");
+        require(at[strspn(at, " ")] != '0', "A program of root has got LD_SHOW_AUXV.");
+    }
+    run_wait_exit(r);
+}
+
 static void random_operations_over_restarts_match_the_model(void **state)
 {
     (void)state;
@@ -664,6 +691,10 @@ void containerizer_model_suite(void)
         RANDOM_TEST(random_operations_with_users_match_the_model,
                     "The command runs as the task's user, with only that user's groups.",
                     STEPS),
+        TEST_WITH(variables_of_tasks_with_users_reach_no_program_of_root,
+                  "Switch to the task's user before you set its variables, because they "
+                  "can include PATH or LD_PRELOAD.",
+                  world_setup, world_teardown),
         RANDOM_TEST(random_operations_over_restarts_match_the_model,
                     "All containers outlive a SIGKILL of the agent at any moment, and "
                     "recover takes over each of them. It destroys only the unknown "

@@ -202,13 +202,12 @@ static void pipelined_commits_are_answered_in_order_and_all_stored(void **state)
     close_store(&s);
 }
 
-static void stores_with_different_names_are_separate(void **state)
+static void expect_separate(const char *one, const char *other)
 {
-    (void)state;
     struct subject master;
     struct subject apps;
-    open_store(&master, "master");
-    open_store(&apps, "apps");
+    open_store(&master, one);
+    open_store(&apps, other);
     recover_expect(&master, 7, "");
     recover_expect(&apps, 3, "");
     assert_int_equal(put_one(&master, "a", "m"), 0);
@@ -218,6 +217,14 @@ static void stores_with_different_names_are_separate(void **state)
     assert_int_equal(master.fenced + apps.fenced, 0);
     close_store(&master);
     close_store(&apps);
+}
+
+static void stores_with_different_names_are_separate(void **state)
+{
+    (void)state;
+    expect_separate("master", "apps");
+    expect_separate("a_name_with_the_most_letters_031",
+                    "a_name_with_the_most_letters_032");
 }
 
 static void lower_epoch_is_fenced_and_the_same_one_is_not(void **state)
