@@ -156,8 +156,7 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
          verb_variable(v, "COMPOSE_FILE") != NULL);
     /* A missing .env may name another project, or mark a volume as external. */
     bool deletes_data = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT) ||
-                        verb_has(v, VERB_ANONYMOUS) || verb_has(v, VERB_RMI) ||
-                        row->run == verb_restore;
+                        verb_has(v, VERB_RMI) || row->run == verb_restore;
     if ((row->traits & NEEDS_FILE) != NEEDS_FILE && !deletes_data) {
         v->wishes.has_gaps = &v->has_gaps;
     }

@@ -140,7 +140,7 @@ VERB_FLAG(VERB_EXIT_CODE_FROM, "exit-code-from", 0, "SERVICE", CLI_TEXT,
 VERB_FLAG(VERB_STOP_FIRST, "stop", 's', NULL, CLI_NOTHING,
           "Stop the services first.")
 VERB_FLAG(VERB_NO_QUESTION, "force", 'f', NULL, CLI_NOTHING,
-          "Confirm --volumes. The command never asks.")
+          "Accepted for compatibility. The command never asks.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,
@@ -195,8 +195,6 @@ VERB_FLAG(VERB_PUSH_MAY_FAIL, "ignore-push-failures", 0, NULL, CLI_NOTHING,
           "Succeed even if a push fails.")
 VERB_FLAG(VERB_RMI, "rmi", 0, "WHICH", CLI_TEXT,
           "Also remove images from this machine. local: those that were built without an 'image' name. all: those of all services. The cluster keeps its copies.")
-VERB_FLAG(VERB_ANONYMOUS, "volumes", 'v', NULL, CLI_NOTHING,
-          "Remove the stopped services that have anonymous volumes, with those volumes. Requires --force.")
 VERB_FLAG(VERB_NO_START, "no-start", 0, NULL, CLI_NOTHING,
           "Start nothing, as with 'create'.")
 VERB_FLAG(VERB_NO_STREAM, "no-stream", 0, NULL, CLI_NOTHING,

@@ -102,8 +102,7 @@ static int take_project_name(struct verb *v, const char *name)
         v->group = mu_arena_printf(&v->texts.arena, "%s/%s", v->group, part);
     }
     /* A name without '_' is the group's own, as `ls` prints it. */
-    bool deletes = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT) ||
-                   verb_has(v, VERB_ANONYMOUS);
+    bool deletes = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT);
     return deletes && strchr(name, '_') != NULL
                ? cmp_project_name_ask(v->s, name, v->group)
                : CLI_DONE;

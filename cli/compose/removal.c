@@ -5,7 +5,6 @@
 
 #include "apps/compose/conventions.h"
 #include "base/alloc.h"
-#include "cli/compose/exits.h"
 #include "cli/described.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -86,11 +85,10 @@ static int add_named_volume(struct verb *v,
 }
 
 /* Anonymous volumes may come from the image, so only the stored definition has them all.
- * It also tells the named ones, for a command without files. */
+ * Without files, it also tells the named ones. */
 static void add_mounted_volumes(struct verb *v,
                                 const json_t *project,
                                 const json_t *app,
-                                bool with_named,
                                 struct mu_strings *out)
 {
     size_t i, k;
@@ -102,7 +100,7 @@ static void add_mounted_volumes(struct verb *v,
         const char *anonymous =
             cmp_anonymous_volume_name(&v->texts, strrchr(cli_text(app, "id"), '/') + 1,
                                       cli_text(mount, "containerPath"));
-        if (with_named || plug_volume_number(name, anonymous) > 0) {
+        if (v->outline == NULL || plug_volume_number(name, anonymous) > 0) {
             mu_strings_add(out, name);
         }
         /* The next `up` would return to a volume that `up -V` has replaced. */
@@ -148,7 +146,7 @@ static int find_selected_volumes(struct verb *v,
         if (plug_is_listed(&selection->paths, id) &&
             (v->outline == NULL ||
              json_object_get(services, verb_service_name(v, id)) != NULL)) {
-            add_mounted_volumes(v, project, row, v->outline == NULL, out);
+            add_mounted_volumes(v, project, row, out);
         }
     }
     return status;
@@ -179,60 +177,6 @@ int verb_remove(struct verb *v,
     if (status == CLI_DONE) {
         status = cli_project_order(v->s, v->group, order);
     }
-    mu_strings_release(&volumes);
-    return status;
-}
-
-static bool is_removable(const struct verb *v,
-                         const struct verb_selection *selection,
-                         const json_t *row)
-{
-    /* Only a dry run finds that --stop has not stopped the service. */
-    bool is_stopped = verb_has(v, VERB_STOP_FIRST) ||
-                      (verb_app_stays_idle(row) && cli_integer(row, "running") == 0);
-    return is_stopped && cli_row_is_service(row) &&
-           ((v->outline == NULL && selection->is_whole) ||
-            plug_is_listed(&selection->paths, cli_text(row, "id")));
-}
-
-int verb_remove_anonymous(struct verb *v,
-                          const json_t *project,
-                          const struct verb_selection *selection)
-{
-    json_auto_t *apps = NULL, *group = NULL;
-    int status = CLI_DONE;
-    /* After `down`, Docker Compose has no container whose volumes it could remove. */
-    if (json_array_size(json_object_get(project, "apps")) > 0 &&
-        !cli_is(project, "state", "down")) {
-        status = verb_read_apps(v, &apps);
-        status = status != CLI_DONE ? status : verb_read_definitions(v, &group);
-    }
-    size_t i;
-    const json_t *app;
-    struct mu_strings services = {0}, volumes = {0};
-    json_array_foreach (json_object_get(group, "apps"), i, app) {
-        size_t before = volumes.count;
-        if (is_removable(v, selection, cli_find(apps, "id", cli_text(app, "id")))) {
-            add_mounted_volumes(v, project, app, false, &volumes);
-        }
-        if (volumes.count > before) {
-            mu_strings_add(&services, cli_text(app, "id"));
-        }
-    }
-    if (status == CLI_DONE && services.count > 0) {
-        json_auto_t *order =
-            json_pack("{s:s, s:o, s:o}", "action", "remove", "services",
-                      encode_names(&services), "volumes", encode_names(&volumes));
-        status = cli_project_order(v->s, v->group, order);
-    } else if (status == CLI_DONE) {
-        cli_hint(
-            v->s,
-            "Nothing to remove, because no stopped service has an anonymous volume.");
-        if (v->s->wants_json) {
-            cli_print_json(v->s, json_pack("{sb}", "changed", false));
-        }
-    }
-    mu_strings_release(&services);
     mu_strings_release(&volumes);
     return status;
 }

@@ -1,5 +1,5 @@
-/* `muster compose down --volumes` and `rm --volumes`. The CLI names the services and the
- * volumes that its files select. The leader deletes those that nothing else needs. */
+/* `muster compose down --volumes`. The CLI names the services and the volumes that its
+ * files select. The leader deletes those that nothing else needs. */
 #ifndef MU_CLI_COMPOSE_REMOVAL_H
 #define MU_CLI_COMPOSE_REMOVAL_H
 
@@ -13,10 +13,5 @@ const char *verb_volume_name(struct verb *v, const json_t *group, const json_t *
 int verb_remove(struct verb *v,
                 const json_t *project,
                 const struct verb_selection *selection);
-/* Remove the selected services that are stopped and have anonymous volumes, with those
- * volumes. */
-int verb_remove_anonymous(struct verb *v,
-                          const json_t *project,
-                          const struct verb_selection *selection);
 
 #endif

@@ -261,8 +261,7 @@ static int act_on_selection(struct verb *v,
     }
     /* A volume may exist without its service, as after `run`. */
     if (strcmp(action, "remove") == 0) {
-        return verb_has(v, VERB_ANONYMOUS) ? verb_remove_anonymous(v, project, selection)
-                                           : verb_remove(v, project, selection);
+        return verb_remove(v, project, selection);
     }
     if (!has_services) {
         return report_no_work(v, action);
@@ -357,35 +356,8 @@ int verb_stop(struct verb *v)
     return change_state(v, "stop");
 }
 
-static int remove_with_anonymous_volumes(struct verb *v)
-{
-    struct cli_session *s = v->s;
-    /* Docker Compose would ask, and remove nothing without an answer. */
-    if (!verb_has(v, VERB_NO_QUESTION) && !verb_has(v, CLI_DRY_RUN)) {
-        cli_error(s, "--volumes deletes data. Add -f to confirm that, or --dry-run to "
-                     "see the plan.");
-        return CLI_USAGE;
-    }
-    int status = CLI_DONE;
-    if (verb_has(v, VERB_STOP_FIRST)) {
-        const struct cli_screen out = s->out;
-        bool wants_json = s->wants_json;
-        s->out = s->err;
-        s->wants_json = false;
-        s->has_more_steps = true;
-        status = verb_stop(v);
-        s->out = out;
-        s->wants_json = wants_json;
-        s->has_more_steps = false;
-    }
-    return status != CLI_DONE ? status : change_state(v, "remove");
-}
-
 int verb_rm(struct verb *v)
 {
-    if (verb_has(v, VERB_ANONYMOUS)) {
-        return remove_with_anonymous_volumes(v);
-    }
     if (verb_has(v, VERB_STOP_FIRST)) {
         return verb_stop(v);
     }

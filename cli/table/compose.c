@@ -292,11 +292,10 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "leave the stopped services without containers",
-     .text = "Muster removes each container when it exits, so only --stop and --volumes "
-             "change "
-             "something. Named volumes and bind mounts stay.",
-     .options = CLI_OPTIONS(
-         VERB_STOP_FIRST, VERB_ANONYMOUS, VERB_NO_QUESTION, STATE_OPTIONS, VERB_VERBOSE),
+     .text = "Muster removes each container when it exits, so only --stop changes "
+             "something. Volumes and logs stay.",
+     .options =
+         CLI_OPTIONS(VERB_STOP_FIRST, VERB_NO_QUESTION, STATE_OPTIONS, VERB_VERBOSE),
      VERB},
     {.name = "compose diff",
      .arguments = "[SERVICE...]",

@@ -155,8 +155,8 @@ why_volume_stays(const struct division *d, const char *name, const char *host)
                             written, host);
     }
     if (!plug_is_listed(&d->s->order->volumes, name)) {
-        return mu_xasprintf(
-            "The volume %s stays, because the command does not select it.", written);
+        return mu_xasprintf("The volume %s stays, because no selected service mounts it.",
+                            written);
     }
     if (is_volume_used(d, name)) {
         return mu_xasprintf(

@@ -81,20 +81,8 @@ def built_images(p):
 
 
 def anonymous_volumes(p):
-    def files(key):
-        see(p, key, f"{SMALL} up -d")
-        see(p, key, f"{SMALL} exec -T store find /data /anonymous -type f", r"/\w+/mark")
-        see(p, key, f"{SMALL} exec -T other find /anonymous -type f", r"/\w+/mark")
-
-    p.compose(*SMALL.split(), "exec", "-T", "store", "touch", "/data/mark", "/anonymous/mark")
-    p.compose(*SMALL.split(), "exec", "-T", "other", "touch", "/anonymous/mark")
-    p.compose(*SMALL.split(), "stop", "store")
-    if p.c:
-        check(p.compose(*SMALL.split(), "rm", "-v") == 1 and "Add -f" in p.said, "the removal needs a confirmation", p.said)
-    see(p, "rm -fv", f"{SMALL} rm -fv")
-    files("rm -fv")
-    see(p, "rm -sfv", "-p verbs-small rm -sfv other")
-    files("rm -sfv")
+    if p.c:  # Docker Compose would remove the volume
+        check(p.compose(*SMALL.split(), "rm", "-sfv") == 1 and "up -d -V" in p.said, "rm deletes no volume", p.said)
 
 
 def dry_runs(p):
