@@ -88,13 +88,13 @@ static int check_unchanged(struct verb *v, const struct mu_strings *names)
     return status;
 }
 
-/* Stop the chosen ones among the active services and take them out of `active`, or check
- * that they may stay. */
+/* Take the services to recreate out of `active`, and check that the other chosen ones may
+ * stay. Only the release stops a service, so a failed build or a guard stops none. */
 static int settle_active(struct verb *v, json_t *active)
 {
     const char *name;
     const json_t *unused;
-    struct mu_strings names = {0}, paths = {0};
+    struct mu_strings names = {0};
     bool recreates = verb_recreates_all(v);
     json_auto_t *named = verb_chosen_services(v, false),
                 *chosen = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
@@ -106,7 +106,6 @@ static int settle_active(struct verb *v, json_t *active)
             continue;
         }
         if (recreates && json_object_get(named, name) != NULL) {
-            mu_strings_add(&paths, path);
             (void)json_object_del(active, id); /* it is there */
         } else {
             mu_strings_add(&names, name);
@@ -115,11 +114,7 @@ static int settle_active(struct verb *v, json_t *active)
     int status = names.count > 0 && !verb_has(v, VERB_NO_RECREATE)
                      ? check_unchanged(v, &names)
                      : CLI_DONE;
-    if (status == CLI_DONE && paths.count > 0) {
-        status = verb_act(v, "stop", &paths);
-    }
     mu_strings_release(&names);
-    mu_strings_release(&paths);
     return status;
 }
 

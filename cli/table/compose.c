@@ -71,7 +71,7 @@ const struct cli_command cli_area_compose[] = {
      .summary = "deploy the services without starting them",
      .text =
          "'start' then starts them. Running services stay as they are, and the command "
-         "fails if the files would change one. --force-recreate stops them first.",
+         "fails if the files would change one. --force-recreate stops them.",
      .options = CLI_OPTIONS(BUILDS,
                             VERB_ORPHANS,
                             VERB_RECREATE,

@@ -116,13 +116,21 @@ def creates(p):
     p.write("created.yaml", (p.dir / "created.yaml").read_text().replace("WORD: one", "WORD: two"))
     if p.c:  # Docker Compose would stop the service
         check(p.compose(*project.split(), "create") == 1 and "--force-recreate" in p.said, "a running service is not stopped unasked", p.said)
+        p.write("broken.yaml", "services: {app: {build: ./broken}}")
+        p.write("broken/Dockerfile", "FROM probe\nRUN false\n")
+        check(p.compose(*project.split(), "-f", "broken.yaml", "create", "--build", "--force-recreate") != 0, "the build fails", p.said)
+        check(p.c.get("/v2/apps/verbs-created/app")["app"]["instances"] == 2, "a failed build stops nothing")
     then("create --no-recreate", 2)
     then("create --force-recreate --scale app=1", 2)
     then("start app", 3)
     if p.c:
+        for line, count in ("up --no-start -V", 0), ("start", 1):
+            check(p.compose(*project.split(), *line.split(), *["--scale", "app=1"] * (not count)) == 0, f"{line} succeeds", p.said)
+            app = p.c.get("/v2/apps/verbs-created/app")["app"]
+            check(app["instances"] == count and (count or not app["tasks"]), "the release stops an unchanged service too", app)
         p.write("cron.yaml", "services: {report: {image: probe, x-muster: {schedule: '0 0 29 2 *'}}}")
-        for verb, is_on in ("create", False), ("start", True), ("create", True):
-            check(p.compose("-p", "verbs-created", "-f", "cron.yaml", verb) == 0, f"{verb} takes a cron job", p.said)
+        for verb, is_on in ("create", False), ("start", True), ("create", True), ("create --force-recreate", False), ("start", True):
+            check(p.compose("-p", "verbs-created", "-f", "cron.yaml", *verb.split()) == 0, f"{verb} takes a cron job", p.said)
             check(p.c.get("/muster/jobs/verbs-created.report")["definition"]["schedules"][0]["enabled"] == is_on, "only start turns the schedule on", verb)
 
 
