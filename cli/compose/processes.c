@@ -13,9 +13,27 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/jobs/runs.h"
+#include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
 #include "kit/texts.h"
 #include "os/beyond_posix.h"
+
+/* The caller releases *project and the paths of *out, also after a failure. */
+static int read_selection(struct verb *v, json_t **project, struct verb_selection *out)
+{
+    int status = cli_project_get(v->s, v->group, false, project);
+    status = status != CLI_DONE ? status : verb_check_project_is_meant(v, *project);
+    return status != CLI_DONE ? status : verb_select(v, *project, "stop", out);
+}
+
+static bool is_in_selection(const struct verb *v,
+                            const struct verb_selection *selection,
+                            const char *path)
+{
+    return selection->is_whole ? strchr(verb_service_name(v, path), '/') == NULL
+                               : plug_is_listed(&selection->paths, path);
+}
 
 /* Append an answer of cli_view_app() for each selected service that runs. */
 static int find_running_apps(struct verb *v, json_t *out)
@@ -24,14 +42,10 @@ static int find_running_apps(struct verb *v, json_t *out)
     const json_t *row;
     json_auto_t *project = NULL;
     struct verb_selection selection = {0};
-    int status = cli_project_get(v->s, v->group, false, &project);
-    status = status != CLI_DONE ? status : verb_check_project_is_meant(v, project);
-    status = status != CLI_DONE ? status : verb_select(v, project, "stop", &selection);
+    int status = read_selection(v, &project, &selection);
     json_array_foreach (json_object_get(project, "apps"), i, row) {
         const char *id = cli_text(row, "id");
-        bool is_own = strchr(verb_service_name(v, id), '/') == NULL;
-        bool is_selected =
-            selection.is_whole ? is_own : plug_is_listed(&selection.paths, id);
+        bool is_selected = is_in_selection(v, &selection, id);
         if (status == CLI_DONE && is_selected && cli_integer(row, "running") > 0 &&
             !json_is_true(json_object_get(row, "holder"))) {
             json_auto_t *app = NULL;
@@ -77,6 +91,67 @@ static int run_shell(struct verb *v, const json_t *task, const char *script)
 
 /* ---- kill ---- */
 
+/* Append the row of each selected job that has an active run. As under Docker Compose,
+ * the containers of `run` are left out. */
+static int find_running_jobs(struct verb *v, json_t *out)
+{
+    size_t i;
+    json_t *job;
+    json_auto_t *jobs = cli_jobs_glance(v->s, v->group), *active = json_array();
+    if (jobs == NULL) {
+        cli_error(v->s, "The leader has not listed the project's jobs. Try again.");
+        return CLI_FAILED;
+    }
+    json_array_foreach (jobs, i, job) {
+        if (json_is_object(json_object_get(job, "activeRun")) &&
+            !json_is_true(json_object_get(job, "once"))) {
+            (void)json_array_append(active, job);
+        }
+    }
+    json_auto_t *project = NULL;
+    struct verb_selection selection = {0};
+    int status =
+        json_array_size(active) > 0 ? read_selection(v, &project, &selection) : CLI_DONE;
+    json_array_foreach (active, i, job) {
+        if (status == CLI_DONE && is_in_selection(v, &selection, cli_text(job, "path"))) {
+            (void)json_array_append(out, job);
+        }
+    }
+    mu_strings_release(&selection.paths);
+    return status;
+}
+
+static int check_no_job_runs(struct verb *v)
+{
+    json_auto_t *jobs = json_array();
+    int status = find_running_jobs(v, jobs);
+    if (status != CLI_DONE || json_array_size(jobs) == 0) {
+        return status;
+    }
+    cli_error(v->s,
+              "No signal is sent, because '%s' is a running job, which takes only KILL, "
+              "TERM and INT. Name only the other services.",
+              verb_service_name(v, cli_text(json_array_get(jobs, 0), "path")));
+    return CLI_FAILED;
+}
+
+/* `stop` only pauses the schedules, and lets the runs finish. */
+static int stop_job_runs(struct verb *v)
+{
+    json_auto_t *jobs = json_array();
+    int status = find_running_jobs(v, jobs);
+    for (size_t i = 0; status == CLI_DONE && i < json_array_size(jobs); i++) {
+        const json_t *job = json_array_get(jobs, i);
+        const char *name = verb_service_name(v, cli_text(job, "path"));
+        cli_hint(v->s, "%s: %s its run", name,
+                 verb_has(v, CLI_DRY_RUN) ? "would stop" : "stopping");
+        if (!verb_has(v, CLI_DRY_RUN)) {
+            status = cli_stop_runs_of(v->s, cli_text(job, "id"));
+        }
+    }
+    return status;
+}
+
 static int signal_instances(struct verb *v, const json_t *app, const char *signal)
 {
     size_t i;
@@ -104,7 +179,8 @@ static int signal_services(struct verb *v, const char *signal)
     size_t i;
     const json_t *app;
     json_auto_t *apps = json_array();
-    int status = find_running_apps(v, apps);
+    int status = check_no_job_runs(v);
+    status = status != CLI_DONE ? status : find_running_apps(v, apps);
     json_array_foreach (apps, i, app) {
         status = status != CLI_DONE ? status : check_own_processes(v, app);
     }
@@ -163,7 +239,8 @@ int verb_kill(struct verb *v)
     /* The cluster would replace a container that a signal has ended. */
     cli_hint(v->s, "Note: The services stop as with 'stop', by their stop_signal and "
                    "within their stop_grace_period.");
-    return verb_stop(v);
+    int status = verb_stop(v);
+    return status != CLI_DONE ? status : stop_job_runs(v);
 }
 
 /* ---- top ---- */

@@ -668,11 +668,11 @@ stop_run(struct cli_session *s, const char *job, json_t *runs, size_t i, bool wa
     return status;
 }
 
-int cli_job_stop(struct cli_session *s)
+/* Stop the active ones of `all`, and append them to `runs`. */
+static int
+stop_active_runs(struct cli_session *s, const char *job, const json_t *all, json_t *runs)
 {
-    mu_auto_free char *job = cli_job_id(s->args.words.v[0]);
-    json_auto_t *all = NULL, *runs = json_array();
-    int status = read_runs(s, job, "/runs?limit=1", &all);
+    int status = CLI_DONE;
     size_t i;
     json_t *run;
     json_array_foreach (all, i, run) {
@@ -686,6 +686,27 @@ int cli_job_stop(struct cli_session *s)
     for (i = 0; i < steps && status == CLI_DONE; i++) {
         status = stop_run(s, job, runs, i % count, i >= count);
     }
+    return status;
+}
+
+int cli_stop_runs_of(struct cli_session *s, const char *job)
+{
+    json_auto_t *answer = NULL, *runs = json_array();
+    int status = cli_job_ask(s, "GET", job, NULL, "/runs?limit=1", &answer);
+    return status != CLI_DONE
+               ? status
+               : stop_active_runs(s, job, json_object_get(answer, "runs"), runs);
+}
+
+int cli_job_stop(struct cli_session *s)
+{
+    size_t i;
+    json_t *run;
+    mu_auto_free char *job = cli_job_id(s->args.words.v[0]);
+    json_auto_t *all = NULL, *runs = json_array();
+    int status = read_runs(s, job, "/runs?limit=1", &all);
+    status = status != CLI_DONE ? status : stop_active_runs(s, job, all, runs);
+    size_t count = json_array_size(runs);
     if (status == CLI_INTERRUPTED) {
         cli_hint(s,
                  "'muster job runs %s' shows what still runs. If its host does not "

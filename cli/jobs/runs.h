@@ -14,6 +14,9 @@ int cli_job_start(struct cli_session *s);
 int cli_job_stop(struct cli_session *s);
 int cli_job_logs(struct cli_session *s);
 
+/* Stop the job's active runs, and wait for their end. */
+int cli_stop_runs_of(struct cli_session *s, const char *job);
+
 /* Make the container of a Docker job wait for the client with this key. */
 void cli_run_make_attachable(struct cli_session *s, json_t *job, const uint64_t key[2]);
 

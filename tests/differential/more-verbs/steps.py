@@ -152,6 +152,19 @@ def processes(p):
         see(p, line, f"{SMALL} ps --services", r"\w+")
 
 
+def killed_jobs(p):
+    def is_running():
+        return any(job["id"] == "verbs-created.slow" and job.get("activeRun") for job in p.c.get("/muster/jobs?brief=true")["jobs"])
+
+    project = "-p", "verbs-created", "-f", "slow.yaml"
+    p.write("slow.yaml", "services: {slow: {image: probe, init: true, command: sleep 600, x-muster: {schedule: '0 0 29 2 *'}}}")
+    check(p.compose(*project, "up", "-d") == 0, "the job is deployed", p.said)
+    p.c.accepted("POST", "/muster/jobs/verbs-created.slow/runs", {})
+    wait(is_running, "the job runs", 120)
+    for line, status, text, stays in ("-s HUP slow", 1, "running job", True), ("--dry-run slow", 0, "would stop its run", True), ("slow", 0, "stopping its run", False):
+        check(p.compose(*project, "kill", *line.split()) == status and text in p.said and is_running() == stays, f"kill {line} tells the truth about a job", p.said)
+
+
 def events(p):
     with p.begin("-p", "verbs-small", "events", "--json", "store") as command:
         # Neither program says when it has begun to listen.
@@ -173,4 +186,6 @@ def run(p):
     creates(p)
     measurements(p)
     processes(p)
+    if p.c:
+        killed_jobs(p)
     events(p)
