@@ -2,6 +2,7 @@
 #ifndef PLUG_ABILITIES_H
 #define PLUG_ABILITIES_H
 
+#include <muster/kind/api.h>
 #include <muster/kind/containerizer.h>
 
 enum {
@@ -40,6 +41,16 @@ static inline uint32_t plug_abilities_of(const struct mu_containerizer_ops *ops,
     has |= ops->rehearse != NULL ? MU_CONTAINERIZER_REHEARSE : 0u;
     has |= ops->directories != NULL ? MU_CONTAINERIZER_DIRECTORIES : 0u;
     return has;
+}
+
+/* The abilities that a host's containerizer for the type DOCKER says it lacks. */
+static inline uint32_t plug_docker_lacks(uint32_t runtimes)
+{
+    return ((runtimes & MU_RUNTIME_DOCKER_LACKS_EXEC) != 0 ? MU_CONTAINERIZER_EXEC : 0u) |
+           ((runtimes & MU_RUNTIME_DOCKER_LACKS_NETWORK) != 0
+                ? MU_CONTAINERIZER_PRIVATE_NETWORK
+                : 0u) |
+           (runtimes >> MU_RUNTIME_LACKS_SHIFT & PLUG_PLACING_ABILITIES);
 }
 
 struct plug_ability_words {

@@ -5,8 +5,6 @@
 
 #include <muster/kind/api.h>
 
-#include "containers/abilities.h"
-
 /* An agent before 0.6 reports the same for an engine that is down and for no engine. So
  * it counts as a host with an engine. */
 static inline bool plug_has_engine(uint32_t runtimes)
@@ -18,16 +16,6 @@ static inline bool plug_has_engine(uint32_t runtimes)
 static inline bool plug_is_fallback(uint32_t runtimes)
 {
     return (runtimes & (MU_RUNTIME_NATIVE | MU_RUNTIME_EQUAL)) == MU_RUNTIME_NATIVE;
-}
-
-/* The abilities that the host's containerizer for the type DOCKER says it lacks. */
-static inline uint32_t plug_docker_lacks(uint32_t runtimes)
-{
-    return ((runtimes & MU_RUNTIME_DOCKER_LACKS_EXEC) != 0 ? MU_CONTAINERIZER_EXEC : 0u) |
-           ((runtimes & MU_RUNTIME_DOCKER_LACKS_NETWORK) != 0
-                ? MU_CONTAINERIZER_PRIVATE_NETWORK
-                : 0u) |
-           (runtimes >> MU_RUNTIME_LACKS_SHIFT & PLUG_PLACING_ABILITIES);
 }
 
 /* A row for each known agent for which plug_has_engine() is true, present or away. */

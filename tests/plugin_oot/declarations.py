@@ -31,7 +31,7 @@ def check_declarations(tmp, env):
     for package, place in ("muster-mesos", "muster/locked/lib/mesos"), ("muster-locked", "muster/locked"), ("muster-kit", "muster-kit"), \
             ("muster-containers", "muster-containers"), ("muster", "muster"):
         headers = left & set((include / place).rglob("*.h"))
-        check_package(package, sorted(headers), folder, env)
+        check_package(package, sorted(header for header in headers if header.name != "llhttp.h"), folder, env)  # a library's own header
         left -= headers
     expect(not left, "each header belongs to a package", left)
     result = shell(f"cc -std=c11 -Wall -Wextra -fsyntax-only $(pkg-config --cflags muster-kit) {include}/muster-kit/*/*.h", folder, env)

@@ -317,9 +317,9 @@ const struct mu_containerizer_ops dkr_ops = {
     .abilities = abilities,
     .attach = dkr_client_attach,
     .find_process = find_process,
-    .inspect = dkr_inspect,
-    .inspect_end = dkr_inspect_end,
-    .inspect_progress = dkr_inspect_progress,
+    .inspect = dkr_facts_begin,
+    .inspect_end = dkr_facts_end,
+    .inspect_progress = dkr_facts_progress,
     .rehearse = rehearse,
     .directories = dkr_dirs_list,
 };

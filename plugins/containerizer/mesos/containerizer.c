@@ -464,6 +464,20 @@ static uint32_t containerizer_kinds(void *instance)
            (n->has_image_tools && n->can_confine ? MU_RUNS_DOCKER_NATIVELY : 0u);
 }
 
+static int containerizer_inspect(void *instance,
+                                 const struct mu_image_question *question,
+                                 mu_inspected_cb cb,
+                                 void *arg,
+                                 struct mu_inspection **out,
+                                 struct mu_error *err)
+{
+    if ((containerizer_kinds(instance) & MU_RUNS_IMAGES) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED, "it needs root for images");
+    }
+    *out = nat_inspect(instance, question, cb, arg);
+    return 0;
+}
+
 static uint32_t containerizer_abilities(void *instance)
 {
     const struct nat_instance *n = instance;
@@ -502,7 +516,7 @@ const struct mu_containerizer_ops nat_ops = {
     .abilities = containerizer_abilities,
     .attach = nat_client_attach,
     .find_process = containerizer_find_process,
-    .inspect = nat_inspect,
+    .inspect = containerizer_inspect,
     .inspect_end = nat_inspect_end,
     .inspect_progress = nat_inspect_progress,
     .rehearse = nat_rehearse,

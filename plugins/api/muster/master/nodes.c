@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/abilities.h"
 #include "definitions/json/members.h"
 #include "interfaces/floating.h"
 #include "interfaces/host_memory.h"

@@ -24,7 +24,7 @@ struct mu_inspection {
     struct dkr_call *call;
 };
 
-void dkr_inspect_end(struct mu_inspection *q)
+void dkr_facts_end(struct mu_inspection *q)
 {
     plug_credentials_cancel(q->search);
     dkr_images_cancel(q->wait);
@@ -83,12 +83,12 @@ static void on_question_credentials(void *arg, const struct plug_credentials *fo
     q->wait = dkr_images_ensure(q->in->images, &ask, on_question_image, q);
 }
 
-int dkr_inspect(void *instance,
-                const struct mu_image_question *question,
-                mu_inspected_cb cb,
-                void *arg,
-                struct mu_inspection **out,
-                struct mu_error *err)
+int dkr_facts_begin(void *instance,
+                    const struct mu_image_question *question,
+                    mu_inspected_cb cb,
+                    void *arg,
+                    struct mu_inspection **out,
+                    struct mu_error *err)
 {
     struct dkr_instance *in = instance;
     const char *trouble = dkr_engine_trouble(in->engine);
@@ -114,7 +114,7 @@ int dkr_inspect(void *instance,
     return 0;
 }
 
-int dkr_inspect_progress(const struct mu_inspection *q, struct mu_buf *out)
+int dkr_facts_progress(const struct mu_inspection *q, struct mu_buf *out)
 {
     uint64_t mark;
     return q->wait != NULL ? dkr_images_progress(q->wait, &mark, out) : -ESRCH;

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "containerizer.h"
 #include "images.h"
 #include "instance.h"
 #include "kit/alloc.h"
@@ -28,17 +27,12 @@ on_inspected(void *arg, int status, const char *text, const struct nat_image *im
     }
 }
 
-int nat_inspect(void *instance,
-                const struct mu_image_question *question,
-                mu_inspected_cb cb,
-                void *arg,
-                struct mu_inspection **out,
-                struct mu_error *err)
+struct mu_inspection *nat_inspect(void *instance,
+                                  const struct mu_image_question *question,
+                                  mu_inspected_cb cb,
+                                  void *arg)
 {
     struct nat_instance *n = instance;
-    if ((nat_ops.kinds(n) & MU_RUNS_IMAGES) == 0) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "it needs root for images");
-    }
     struct mu_inspection *i = PLUG_NEW(struct mu_inspection);
     const struct nat_image_ask image = {.name = question->image,
                                         .force = question->must_pull,
@@ -46,8 +40,7 @@ int nat_inspect(void *instance,
                                         .project_config = question->docker_config};
     *i = (struct mu_inspection){.cb = cb, .arg = arg};
     i->wait = nat_images_get(n->images, &image, on_inspected, i);
-    *out = i;
-    return 0;
+    return i;
 }
 
 void nat_inspect_end(struct mu_inspection *inspection)

@@ -5,12 +5,10 @@
 
 #include <muster/kind/containerizer.h>
 
-int nat_inspect(void *instance,
-                const struct mu_image_question *question,
-                mu_inspected_cb cb,
-                void *arg,
-                struct mu_inspection **out,
-                struct mu_error *err);
+struct mu_inspection *nat_inspect(void *instance,
+                                  const struct mu_image_question *question,
+                                  mu_inspected_cb cb,
+                                  void *arg);
 void nat_inspect_end(struct mu_inspection *inspection);
 int nat_inspect_progress(const struct mu_inspection *inspection, struct mu_buf *out);
 void nat_list_directories(void *instance, struct mu_strings *out);
