@@ -7,6 +7,7 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -487,6 +488,44 @@ static void destroy_completes_for_a_container_that_recover_reports_as_lost(void 
     assert_int_equal(r->destroy_status, 0);
 }
 
+#define SECRET "contract-s3cr3t"
+static atomic_bool has_logged_secret;
+
+static MU_PRINTF(4, 5) void search_log(
+    const struct mu_host *h, int level, const char *message, const char *fmt, ...)
+{
+    char fields[4096] = "";
+    va_list arguments;
+    (void)h, (void)level;
+    va_start(arguments, fmt);
+    if (fmt != NULL) {
+        (void)vsnprintf(fields, sizeof(fields), fmt, arguments); /* a part will do */
+    }
+    va_end(arguments);
+    if (strstr(message, SECRET) != NULL || strstr(fields, SECRET) != NULL) {
+        has_logged_secret = true;
+    }
+}
+
+static void command_and_variables_stay_out_of_the_log(void **state)
+{
+    static struct mu_host watched;
+    struct world *w = *state;
+    watched = *kit.host;
+    watched.log = search_log;
+    kit.host = &watched;
+    world_restart(w);
+    world_recover(w, NULL, 0, false);
+    struct run *r = run_new(w);
+    factory->fill(r->task, ": " SECRET "; exit 3");
+    mu_pairs_add(&r->env, "PASSWORD", SECRET);
+    run_ask_launch(r);
+    run_wait_exit(r);
+    run_destroy(r);
+    require(!has_logged_secret,
+            "The plugin has logged the command or a variable's value.");
+}
+
 #define RULE_HONOUR "A plugin may refuse a task, but must not ignore a part of it."
 #define TEST(name, rule) TEST_WITH(name, rule, world_setup, world_teardown)
 
@@ -605,6 +644,8 @@ static const struct contract_test tests[] = {
          "first."),
     TEST(destroy_completes_for_a_container_that_recover_reports_as_lost,
          "The agent may call destroy inside the callback on_each of recover."),
+    TEST(command_and_variables_stay_out_of_the_log,
+         "The command and the environment of a task have secrets, so log neither."),
     TEST_WITH(abilities_without_tests, NULL, world_setup, world_teardown),
 };
 

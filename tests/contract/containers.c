@@ -271,6 +271,22 @@ void world_need_memory_limit(struct world *w)
     }
 }
 
+/* The agent would delete a volume's data with such a sandbox. */
+static bool has_mount_in_sandbox(const struct run *r)
+{
+    FILE *mounts = fopen("/proc/self/mountinfo", "re");
+    mu_auto_free char *line = NULL, *below = mu_xasprintf(" %s/", r->sandbox);
+    size_t cap = 0;
+    bool has = false;
+    while (mounts != NULL && !has && getline(&line, &cap, mounts) > 0) {
+        has = strstr(line, below) != NULL;
+    }
+    if (mounts != NULL) {
+        (void)fclose(mounts); /* nothing was written */
+    }
+    return has;
+}
+
 void run_wait_nothing_left(const struct run *r)
 {
     for (unsigned i = 0; factory->is_left(&r->id); i++) {
@@ -308,6 +324,8 @@ void run_wait_destroyed(struct run *r)
     require_rule(!factory->is_left(&r->id),
                  "Nothing is left of a container when the callback of destroy runs.",
                  "A process or another part of %s is left.", r->id.s);
+    require_rule(!has_mount_in_sandbox(r), "destroy leaves nothing behind.",
+                 "A mount is left in the sandbox of %s.", r->id.s);
 }
 
 int world_teardown(void **state)

@@ -419,6 +419,19 @@ static void contend_directly_after_withdraw_is_refused_or_elected(void **state)
     kit_await(&kit, &done, "the callback of withdraw");
 }
 
+static void candidate_that_withdraws_early_is_not_elected_later(void **state)
+{
+    struct subject *s = *state;
+    /* The delays meet the steps of a candidacy on a fast server and on a slow one. */
+    for (uint64_t delay_ms = 0; delay_ms < 100; delay_ms += 1 + delay_ms / 6) {
+        contend_ok(s, "a");
+        kit_sleep(&kit, delay_ms);
+        size_t elected = s->elected;
+        withdraw(s);
+        require(s->elected == elected, "A has got elected after its call of withdraw.");
+    }
+}
+
 static bool withdrawn_inside;
 
 static void withdraw_inside_elected(struct subject *s)
@@ -857,6 +870,8 @@ void election_suite(void)
              "does not end the new candidacy."),
         TEST(contend_directly_after_withdraw_is_refused_or_elected,
              "A withdrawal does not end a candidacy that the plugin accepts after it."),
+        TEST(candidate_that_withdraws_early_is_not_elected_later,
+             "No event elected follows a call of withdraw."),
         TEST(leader_may_withdraw_inside_the_elected_callback,
              "The core may call withdraw inside the event elected."),
         TEST(later_instance_has_a_higher_epoch,

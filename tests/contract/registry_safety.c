@@ -21,6 +21,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "contract/http_faults.h"
 #include "contract/report.h"
 #include "contract/stores.h"
 #include "contract/suites.h"
@@ -205,6 +206,62 @@ static void takeover_during_a_large_commit_sees_it_whole_or_not_at_all(void **st
     run_takeovers(2, 1);
 }
 
+/* ---- a takeover during a recover ---- */
+
+static unsigned request_count, slow_request; /* 0: none is slow */
+static bool is_slowed_or_done;
+
+static enum http_fault slow_one_request(void)
+{
+    bool is_slow = ++request_count == slow_request;
+    is_slowed_or_done |= is_slow;
+    return is_slow ? HTTP_RESPONSE_SLOW : HTTP_INTACT;
+}
+
+static int setup_with_slow_requests(void **state)
+{
+    (void)state;
+    kit_host_open(&kit);
+    http_faults_begin(&kit, slow_one_request);
+    kit_create(&kit);
+    kit_start(&kit);
+    return 0;
+}
+
+static void recover_that_is_overtaken_returns_no_part_of_a_commit(void **state)
+{
+    (void)state;
+    struct subject old, new;
+    struct answer a;
+    stores_be_patient();
+    key_count = 1100; /* more than one page of most databases */
+    (void)write_first_generation();
+    open_store(&old, "apps");
+    open_rival(&new, "apps");
+    request_count = 0;
+    (void)recover_generation(&old, 2);
+    const unsigned requests = request_count;
+    /* The last requests read the pages. */
+    for (unsigned back = 1; back <= 2 && back < requests; back++) {
+        request_count = 0;
+        slow_request = requests - back;
+        is_slowed_or_done = false;
+        ask_recover(&old, 2 * (uint64_t)back + 1, &a);
+        a.then = kit_set_flag;
+        a.then_arg = &is_slowed_or_done;
+        kit_await(&kit, &is_slowed_or_done, "a request of recover");
+        (void)recover_generation(&new, 2 * (uint64_t)back + 2);
+        commit_generation(&new, 1 + back);
+        await_answer(&a);
+        if (a.status == 0) {
+            (void)take_generation(&a);
+        }
+        mu_buf_release(&a.entries);
+    }
+    close_store(&old);
+    close_store(&new);
+}
+
 /* ---- a crash during a commit ---- */
 
 /* Check the store, and write until this process is killed. Send each acknowledged number.
@@ -381,6 +438,8 @@ void registry_safety_suite(void)
                   stores_setup, stores_teardown),
         TEST_WITH(takeover_during_a_large_commit_sees_it_whole_or_not_at_all, RULE_ATOMIC,
                   stores_setup, stores_teardown),
+        TEST_WITH(recover_that_is_overtaken_returns_no_part_of_a_commit, RULE_ATOMIC,
+                  setup_with_slow_requests, stores_teardown),
         TEST_WITH(refused_connection_is_not_reported_as_damage, RULE_AWAY, stores_setup,
                   NULL),
         TEST_WITH(commit_is_whole_or_absent_after_its_process_was_killed, RULE_ATOMIC,
