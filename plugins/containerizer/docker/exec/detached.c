@@ -22,7 +22,8 @@ static void end_detached(struct dkr_detached *d, const char *failure)
     struct dkr_instance *in = d->in;
     const struct mu_exec_exit how = {.struct_size = sizeof(how),
                                      .has_status = failure == NULL,
-                                     .message = failure != NULL ? failure : ""};
+                                     .message =
+                                         failure != NULL ? failure : "it has started"};
     d->events->ended(d->arg, &how);
     free(d);
     plug_jobs_end(&in->exec_jobs);
