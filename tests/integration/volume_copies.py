@@ -287,7 +287,7 @@ def every_freeze_ends():
                 (place / "cgroup.procs").write_text(str(pid))
             with tempfile.TemporaryDirectory() as top:
                 for how in ("success", "deadline", "agent", "first", "worker", "all"):
-                    freeze_and_end(top, {"task": "t", "container": name, "containerizer": "other", "pid": task.pid}, is_frozen, how)
+                    freeze_and_end(top, {"task": "t", "container": "c", "cgroup": name, "pid": task.pid}, is_frozen, how)
         finally:
             if group and (group / "freezer.state").exists():
                 (group / "freezer.state").write_text("THAWED")
