@@ -70,14 +70,17 @@ def an_external_containerizer_gets_resolved_paths():
         program = pathlib.Path(folder, "containerizer")
         real = pathlib.Path(__file__).resolve().parents[2] / "docs/examples/external-containerizer"
         # The sample script cannot mount /db, because the host has no such directory.
-        program.write_text(f'#!/bin/sh\nunset MUSTER_VOLUME_SOURCE_0\nif [ "$1" = launch ]; then tee {folder}/launch | {real} "$@"; else exec {real} "$@"; fi\n')
+        program.write_text(f'#!/bin/sh\n[ "$1" != launch ] || stat -c %d:%i "$MUSTER_VOLUME_SOURCE_0" >{folder}/inode\n'
+                           f'unset MUSTER_VOLUME_SOURCE_0\nif [ "$1" = launch ]; then tee {folder}/launch | {real} "$@"; else exec {real} "$@"; fi\n')
         program.chmod(0o755)
         with Cluster(docker="", two_processes=True, agent_flags=["--containerizers=external", f"--containerizer_path={program}", "--external_format=json"]) as c:
             create(c, "db", "true", {"type": "MESOS"}, mount("/db", "data/sub"), DATA)
             c.wait_running("db", 1)
             volumes = json.loads(pathlib.Path(folder, "launch").read_text())["task_info"]["container"]["volumes"]
             volume = paths(c.dir, "agent/volumes/roles/*/db#*")
-            check([v["host_path"] for v in volumes] == [f"{volume[0]}/sub", str(volume[0])], "both paths are in the volume", volumes)
+            sub = os.stat(f"{volume[0]}/sub")
+            check(volumes[1]["host_path"] == str(volume[0]) and "/volume_parts/" in volumes[0]["host_path"], "the subpath is pinned", volumes)
+            check(pathlib.Path(folder, "inode").read_text() == f"{sub.st_dev}:{sub.st_ino}\n", "the pin is the volume's subdirectory")
 
 
 def the_tasks_of_a_group_get_the_persistent_volume_of_their_executor():
