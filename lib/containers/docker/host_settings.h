@@ -34,8 +34,10 @@ static inline void dkr_conduct_free(struct mu_container_conduct **c)
     mu_container_conduct_destroy(*c);
 }
 /* Declares the conduct of a task for the rest of the block. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `name` is being declared */
 #define DKR_AUTO_CONDUCT(name, task)                                                     \
     __attribute__((cleanup(dkr_conduct_free))) struct mu_container_conduct *name =       \
         mu_container_conduct_create(task)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif
