@@ -373,16 +373,26 @@ static void step_signal(struct mu_prng *dice, struct box *b)
     send_signal(b, signals[i].number, signals[i].name);
 }
 
+static bool is_zombie(int64_t pid)
+{
+    siginfo_t child = {0};
+    return pid != 0 &&
+           waitid(P_PID, (id_t)pid, &child, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+           child.si_pid != 0;
+}
+
 static void await_destroyed(struct box *b)
 {
+    enum { REAP_TURNS = 100, REAP_TURN_MS = 5 };
     struct run *r = run_of(b);
-    siginfo_t child = {0};
     b->state = GONE;
     run_wait_destroyed(r);
-    require(r->pid == 0 ||
-                waitid(P_PID, (id_t)r->pid, &child, WEXITED | WNOHANG | WNOWAIT) < 0 ||
-                child.si_pid == 0,
-            "The process of %s is left as a zombie.", r->task->id.s);
+    /* A plugin may learn of the end before SIGCHLD, and reap the process in a later turn
+     * of the loop. The limit counts turns, so that a busy machine does not reach it. */
+    for (int i = 0; is_zombie(r->pid); i++) {
+        require(i < REAP_TURNS, "The process of %s is left as a zombie.", r->task->id.s);
+        kit_sleep(&kit, REAP_TURN_MS);
+    }
     require(world_terminate(w, &r->id) == -ESRCH,
             "kill must return -ESRCH for a container that is gone.");
 }
