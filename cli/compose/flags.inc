@@ -75,8 +75,8 @@ VERB_FLAG(VERB_REMOVE_PROJECT, "remove-project", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_KEEP_FILES, "keep-files", 0, NULL, CLI_NOTHING,
           "Restart with the deployed files, even if the local ones differ.")
 VERB_FLAG(VERB_GRACE, "timeout", 't', "SECONDS", CLI_COUNT,
-          "Fail if a service's stop_grace_period is shorter than this. Services always "
-          "use their own stop_grace_period.")
+          "Kill the containers that this command stops after this time, instead of after "
+          "their stop_grace_period.")
 VERB_FLAG(VERB_ALL, "all", 'a', NULL, CLI_NOTHING,
           "Also list stopped items.")
 VERB_FLAG(VERB_NAMES, "quiet", 'q', NULL, CLI_NOTHING,
