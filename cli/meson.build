@@ -134,6 +134,7 @@ cli_sources = files(
     'connection/master_urls.c',
     'connection/profile.c',
     'connection/proxy.c',
+    'connection/stop_timeout.c',
     'connection/streams.c',
     'connection/task_ids.c',
     'connection/upgrade.c',

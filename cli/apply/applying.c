@@ -2,6 +2,7 @@
 #include "cli/apply/applying.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -11,6 +12,7 @@
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
+#include "cli/connection/stop_timeout.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -154,6 +156,10 @@ char *cli_applying_target(const struct cli_applying *a,
                         cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "");
     mu_auto_free char *allowed = cli_guards_query(&s->args);
     (void)mu_buf_puts(&path, allowed);
+    uint64_t seconds;
+    if (!is_dry && cli_stop_timeout(s, &seconds)) {
+        (void)mu_buf_printf(&path, "&stopTimeout=%" PRIu64, seconds);
+    }
     for (size_t i = 0; i < s->args.values.count; i++) {
         if (s->args.values.v[i].option == CLI_OWN_GROUP) {
             mu_auto_free char *group = cli_encode_app(s->args.values.v[i].text);

@@ -11,7 +11,6 @@
 #include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
 
 static int check_create_options(struct verb *v)
@@ -43,14 +42,14 @@ static int find_active(struct verb *v, json_t *out)
 {
     size_t i;
     const json_t *row;
-    json_auto_t *apps = NULL;
+    json_auto_t *apps = NULL, *jobs = NULL;
     int status = verb_read_apps(v, &apps);
     json_array_foreach (apps, i, row) {
         if (cli_integer(row, "running") > 0 || !verb_app_stays_idle(row)) {
             (void)json_object_set_new(out, cli_text(row, "id"), json_true());
         }
     }
-    json_auto_t *jobs = status == CLI_DONE ? cli_jobs_below(v->s, v->group) : NULL;
+    status = status != CLI_DONE ? status : verb_read_jobs(v, &jobs);
     json_array_foreach (jobs, i, row) {
         if (json_is_true(json_object_get(json_object_get(row, "schedule"), "enabled"))) {
             (void)json_object_set_new(out, cli_text(row, "id"), json_true());
@@ -145,7 +144,6 @@ int verb_create(struct verb *v)
     s->wants_json = false;
     s->out = s->err;
     int status = check_create_options(v);
-    status = status != CLI_DONE ? status : verb_check_grace_of_up(v);
     status = status != CLI_DONE ? status : find_active(v, active);
     status = status != CLI_DONE ? status : settle_active(v, active);
     if (status != CLI_DONE) {

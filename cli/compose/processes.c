@@ -14,7 +14,6 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/jobs/runs.h"
-#include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
 #include "kit/texts.h"
 #include "os/beyond_posix.h"
@@ -97,9 +96,8 @@ static int find_running_jobs(struct verb *v, json_t *out)
 {
     size_t i;
     json_t *job;
-    json_auto_t *jobs = cli_jobs_glance(v->s, v->group), *active = json_array();
-    if (jobs == NULL) {
-        cli_error(v->s, "The leader has not listed the project's jobs. Try again.");
+    json_auto_t *jobs = NULL, *active = json_array();
+    if (verb_read_jobs(v, &jobs) != CLI_DONE) {
         return CLI_FAILED;
     }
     json_array_foreach (jobs, i, job) {
@@ -236,9 +234,14 @@ int verb_kill(struct verb *v)
     if (!plug_is_among(signal, ending, MU_COUNT_OF(ending))) {
         return signal_services(v, signal);
     }
-    /* The cluster would replace a container that a signal has ended. */
-    cli_hint(v->s, "Note: The services stop as with 'stop', by their stop_signal and "
-                   "within their stop_grace_period.");
+    /* The cluster would replace a container that a signal has ended, so this is a stop.
+     */
+    if (strcmp(signal, "KILL") == 0) {
+        MU_VEC_PUSH(&v->s->args.values, ((struct cli_option_value){VERB_GRACE, "0"}));
+    } else {
+        cli_hint(v->s, "Note: The services stop as with 'stop', by their stop_signal and "
+                       "within their stop_grace_period.");
+    }
     int status = verb_stop(v);
     return status != CLI_DONE ? status : stop_job_runs(v);
 }

@@ -8,15 +8,12 @@
 #include "cli/compose/removal.h"
 #include "cli/compose/selection.h"
 #include "cli/compose/unsent.h"
-#include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
-#include "cli/translate/deploy.h"
-#include "cli/translate/values.h"
 #include "kit/texts.h"
 
 /* A folder's name may be that of a group which has nothing to do with its file. */
@@ -32,85 +29,6 @@ int verb_check_project_is_meant(struct verb *v, const json_t *project)
               "with 'muster compose -p %s'.",
               v->group, v->group + 1);
     return CLI_CONFLICT;
-}
-
-static int refuse_grace(struct verb *v, const char *service)
-{
-    cli_error(v->s,
-              "--timeout cannot give '%s' more time than its stop_grace_period. "
-              "Release a longer one, or leave the flag out.",
-              service);
-    return CLI_CONFLICT;
-}
-
-/* The time to end is a part of an instance's definition. More than --timeout does no
- * harm, but less could cut a database's last write. No `apps` means all. */
-static int
-check_grace(struct verb *v, const json_t *project, const struct mu_strings *apps)
-{
-    size_t i;
-    const json_t *row;
-    if (!verb_has(v, VERB_GRACE)) {
-        return CLI_DONE;
-    }
-    uint64_t wanted = cli_count(&v->s->args, VERB_GRACE, 0), longest = 0;
-    json_array_foreach (json_object_get(project, "apps"), i, row) {
-        bool is_meant = apps->count == 0;
-        for (size_t k = 0; k < apps->count; k++) {
-            is_meant |= cli_is(row, "id", apps->v[k]);
-        }
-        if (!is_meant || cli_integer(row, "running") == 0 ||
-            json_is_true(json_object_get(row, "holder"))) {
-            continue;
-        }
-        json_auto_t *app = NULL;
-        int status = cli_view_app(v->s, cli_text(row, "id"), &app);
-        if (status != CLI_DONE) {
-            return status;
-        }
-        uint64_t seconds = (uint64_t)cli_number(json_object_get(app, "definition"),
-                                                "taskKillGracePeriodSeconds");
-        if (seconds < wanted) {
-            return refuse_grace(v, verb_service_name(v, cli_text(row, "id")));
-        }
-        longest = seconds > longest ? seconds : longest;
-    }
-    if (longest > wanted) {
-        cli_hint(v->s,
-                 "Warning: Despite --timeout, the services keep their stop_grace_period "
-                 "of up to %d s.",
-                 (int)longest);
-    }
-    return CLI_DONE;
-}
-
-/* The file counts too. Otherwise the flag would pass the first deploy, and then fail the
- * stop of --abort-on-container-exit. */
-int verb_check_grace_of_up(struct verb *v)
-{
-    if (!verb_has(v, VERB_GRACE)) {
-        return CLI_DONE;
-    }
-    const char *name;
-    const json_t *service;
-    struct mu_strings apps = {0};
-    json_auto_t *project = NULL,
-                *services = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
-    int status = cli_project_get(v->s, v->group, false, &project);
-    json_object_foreach (services, name, service) {
-        int64_t grace_ms = CMP_STOP_GRACE_MS;
-        const char *written =
-            json_string_value(json_object_get(service, "stop_grace_period"));
-        bool is_known = written == NULL || cmp_parse_duration(written, &grace_ms);
-        if (status == CLI_DONE && is_known &&
-            (uint64_t)(grace_ms + 999) / 1000 < cli_count(&v->s->args, VERB_GRACE, 0)) {
-            status = refuse_grace(v, name);
-        }
-        mu_strings_add(&apps, cli_text(json_object_get(v->outline, "ids"), name));
-    }
-    status = status != CLI_DONE ? status : check_grace(v, project, &apps);
-    mu_strings_release(&apps);
-    return status;
 }
 
 static int report_no_work(struct verb *v, const char *action)
@@ -219,18 +137,22 @@ static int run_exited_job(struct verb *v, const json_t *job)
     return cli_run_and_follow(v->s, cli_text(job, "id"), NULL, NULL);
 }
 
-static int start_selection(struct verb *v, const struct mu_strings *apps)
+int verb_read_jobs(struct verb *v, json_t **out)
 {
-    json_auto_t *jobs =
-        v->wishes.service_count > 0 ? cli_jobs_glance(v->s, v->group) : json_array();
-    if (jobs == NULL) {
+    *out = cli_jobs_glance(v->s, v->group);
+    if (*out == NULL) {
         cli_error(v->s, "The leader has not listed the project's jobs. Try again.");
         return CLI_FAILED;
     }
-    json_auto_t *exited = json_array();
+    return CLI_DONE;
+}
+
+static int start_selection(struct verb *v, const struct mu_strings *apps)
+{
+    json_auto_t *jobs = NULL, *exited = json_array();
     size_t i;
     const json_t *job;
-    int status = CLI_DONE;
+    int status = v->wishes.service_count > 0 ? verb_read_jobs(v, &jobs) : CLI_DONE;
     for (i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
         const char *path = "";
         status = verb_service_id(v, v->wishes.services[i], &path);
@@ -255,10 +177,6 @@ static int act_on_selection(struct verb *v,
     static const struct mu_strings all;
     const struct mu_strings *apps = selection->is_whole ? &all : &selection->paths;
     bool has_services = project != NULL && (selection->is_whole || apps->count > 0);
-    int status = has_services ? check_grace(v, project, apps) : CLI_DONE;
-    if (status != CLI_DONE) {
-        return status;
-    }
     /* A volume may exist without its service, as after `run`. */
     if (strcmp(action, "remove") == 0) {
         return verb_remove(v, project, selection);
@@ -323,8 +241,6 @@ int verb_act(struct verb *v, const char *action, const struct mu_strings *apps)
     }
     if (apps == NULL) {
         status = verb_check_project_is_meant(v, project);
-        status = status != CLI_DONE ? status
-                                    : check_grace(v, project, &(struct mu_strings){0});
     }
     return status != CLI_DONE ? status : cli_project_act(v->s, v->group, action, apps);
 }

@@ -13,8 +13,8 @@ int verb_rm(struct verb *v);
 int verb_start(struct verb *v);
 int verb_restart(struct verb *v);
 
-/* For `up --timeout`: refuse it if the file or a running service gives less time. */
-int verb_check_grace_of_up(struct verb *v);
+/* As cli_jobs_below() for the project, but it fails if the leader does not respond. */
+int verb_read_jobs(struct verb *v, json_t **out);
 /* Refuse a group without Compose services, unless -p names it. */
 int verb_check_project_is_meant(struct verb *v, const json_t *project);
 

@@ -286,7 +286,6 @@ int verb_up(struct verb *v)
                         "'muster compose scale'.");
         return CLI_USAGE;
     }
-    status = status != CLI_DONE ? status : verb_check_grace_of_up(v);
     if (status != CLI_DONE) {
         return status;
     }

@@ -11,6 +11,7 @@
 #include "cli/commands/progress.h"
 #include "cli/commands/readiness.h"
 #include "cli/connection/addresses.h"
+#include "cli/connection/stop_timeout.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
@@ -339,6 +340,11 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     (void)json_object_set(order, "allow", allowed); /* NULL adds nothing */
     if (cli_has(&s->args, CLI_DRY_RUN)) {
         (void)json_object_set_new(order, "dryRun", json_true());
+    }
+    uint64_t seconds;
+    if (!cli_is(order, "action", "start") && cli_stop_timeout(s, &seconds)) {
+        (void)json_object_set_new(order, "stopTimeout",
+                                  json_integer((json_int_t)seconds));
     }
     cli_status_line_begin(&o.line, s, NULL);
     int status = cli_wait(&o.line, send_project_order, &o);

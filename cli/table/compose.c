@@ -261,9 +261,11 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "stop the services, or send them a signal",
-     .text = "KILL, TERM and INT stop the services as 'stop' does, so that no restart "
-             "policy starts them again. Any other signal goes to the first process of "
-             "each instance, and needs 'sh' in the image.",
+     .text =
+         "KILL acts like 'stop -t 0', and TERM and INT like 'stop', so that no restart "
+         "policy starts the services again. Any other signal goes to the first process "
+         "of "
+         "each instance, and needs 'sh' in the image.",
      .options = CLI_OPTIONS(
          VERB_SIGNAL, VERB_DOWN_ORPHANS, VERB_FORCE, STATE_OPTIONS, VERB_VERBOSE),
      VERB},

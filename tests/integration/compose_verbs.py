@@ -409,8 +409,8 @@ def a_copy_stays_in_its_container():
         check("are lost when it restarts" in p("cp", "note", "web:/go", who="operator").stderr, "cp says that the file is in no volume")
         wait(lambda: "| late" in p("logs").stdout, "a detached program outlives its command", every=0.3)
         p("exec", "-d", "web", "missing", who="operator", status=125)
-        check("more time" in p("stop", "-t", "11", status=1).stderr and len(p.ids()) == 2, "no service gets less time than was asked for")
-        check("up to 10 s" in p("down", "-t", "0").stderr and not p.ids(), "a shorter time only gets a warning")
+        p("stop", "-t", "2147483648", status=1)
+        check(len(p.ids()) == 2, "a refused time stops nothing")
 
 
 def a_folder_removes_no_foreign_group():

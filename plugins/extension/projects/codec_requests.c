@@ -222,6 +222,14 @@ static bool read_replicas(const json_t *counts, struct prj_order *out)
     return out->replicas.count > 0 && out->replicas.count == json_object_size(counts);
 }
 
+static bool read_stop_timeout(const json_t *value, struct prj_order *out)
+{
+    return value == NULL ||
+           (out->action != PRJ_DO_START && out->action != PRJ_DO_ROLLBACK &&
+            json_is_integer(value) &&
+            plug_stop_timeout_set(&out->timeout, (uint64_t)json_integer_value(value)));
+}
+
 /* A misspelt dryRun must not remove a project, so each unknown member is refused. */
 static int read_order(const struct mu_http_request *req,
                       struct prj_order *out,
@@ -233,7 +241,8 @@ static int read_order(const struct mu_http_request *req,
     json_error_t fault;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, &fault);
-    json_t *services = NULL, *volumes = NULL, *allow = NULL, *replicas = NULL;
+    json_t *services = NULL, *volumes = NULL, *allow = NULL, *replicas = NULL,
+           *timeout = NULL;
     const char *action = "";
     json_int_t release = 0;
     int is_dry = 0, forces = 0, keeps_images = 0, keeps_dependents = 0;
@@ -243,15 +252,16 @@ static int read_order(const struct mu_http_request *req,
     }
     if (body == NULL ||
         json_unpack_ex(body, &fault, JSON_STRICT,
-                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o, s?o}",
+                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o, s?o, s?o}",
                        "action", &action, "services", &services, "release", &release,
                        "expect", out_expected, "dryRun", &is_dry, "force", &forces,
                        "keepImages", &keeps_images, "keepDependents", &keeps_dependents,
-                       "volumes", &volumes, "allow", &allow, "replicas", &replicas) < 0) {
+                       "volumes", &volumes, "allow", &allow, "replicas", &replicas,
+                       "stopTimeout", &timeout) < 0) {
         return mu_fail(err, MU_E_INVALID,
                        "The body needs 'action', and may have 'services', 'release', "
                        "'volumes', 'expect', 'keepImages', 'keepDependents', 'dryRun', "
-                       "'replicas', 'allow' and 'force': %.100s",
+                       "'replicas', 'stopTimeout', 'allow' and 'force': %.100s",
                        fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
@@ -285,6 +295,10 @@ static int read_order(const struct mu_http_request *req,
         return mu_fail(err, MU_E_INVALID,
                        "'replicas' is only for 'stop', and must give each of 'services' "
                        "a positive number.");
+    }
+    if (!read_stop_timeout(timeout, out)) {
+        return mu_fail(err, MU_E_INVALID, "%s It is not for 'start' and 'rollback'.",
+                       PLUG_STOP_TIMEOUT_RULE);
     }
     if ((keeps_images || keeps_dependents) && out->action != PRJ_DO_RESTART) {
         return mu_fail(err, MU_E_INVALID, "'%s' is only for a restart.",

@@ -185,6 +185,7 @@ static void submit_apps(struct prj_operation *o)
     }
     cmd.is_rollback = o->order.action == PRJ_DO_ROLLBACK; /* as its release will be */
     cmd.keeps_dependents = o->order.keeps_dependents;
+    cmd.kill_grace_ms = plug_stop_timeout_ms(&o->order.timeout);
     if (o->order.keeps_images) {
         cmd.keeps_images = true;
     }

@@ -294,8 +294,11 @@ int prj_plan_switch(const struct prj_project *j,
     bool starts_all = is_suspended_by_hand(j);
     for (size_t i = 0; i < j->survey.apps.count; i++) {
         const struct mu_app *app = j->survey.apps.v[i].now;
+        /* A second stop with a timeout cuts the wait of the first one short. */
+        bool is_hurried = order->timeout.is_given && order->action != PRJ_DO_RESTART &&
+                          j->survey.apps.v[i].is_deploying;
         if (app->holds_only || (named->count > 0 && !plug_is_listed(named, app->id)) ||
-            (app->instances == 0 && order->action != PRJ_DO_START)) {
+            (app->instances == 0 && order->action != PRJ_DO_START && !is_hurried)) {
             continue;
         }
         if (prj_order_spares(j, order, app)) {

@@ -3,6 +3,7 @@
 #ifndef PRJ_PLAN_H
 #define PRJ_PLAN_H
 
+#include "apps/applying/stop_timeout.h"
 #include "project.h"
 
 enum prj_action {
@@ -28,6 +29,7 @@ struct prj_order {
     uint32_t allowed;      /* enum plug_guard; all of them with `forces` */
     bool keeps_images;     /* a restart does not resolve the tags again */
     bool keeps_dependents; /* a restart ignores `dependsOn[].restart` */
+    struct plug_stop_timeout timeout;
 };
 
 enum prj_verb {

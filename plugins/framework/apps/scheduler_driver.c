@@ -128,7 +128,15 @@ static char **copy_texts(const char *const *texts, size_t count)
 static void command_copy(struct mu_command_request *dst,
                          const struct mu_command_request *src)
 {
-    *dst = *src;
+    /* The request of a plugin of ABI 0.13 ends before this field. */
+    *dst = (struct mu_command_request){0};
+    memcpy(dst, src, offsetof(struct mu_command_request, kill_grace_ms));
+    if (MU_HAS(struct mu_command_request, src, kill_grace_ms) &&
+        src->kill_grace_ms != NULL) {
+        uint64_t *grace_ms = MU_NEW(uint64_t);
+        *grace_ms = *src->kill_grace_ms;
+        dst->kill_grace_ms = grace_ms;
+    }
     const struct mu_app **apps = mu_xcalloc(src->app_count + 1, sizeof(*apps));
     for (size_t i = 0; i < src->app_count; i++) {
         /* A struct mu_app is immutable, so a reference is enough. */
@@ -197,6 +205,7 @@ static void command_release(struct mu_command_request *c)
     free_const(c->uri);
     free_const(c->principal);
     free_const(c->evidence);
+    free_const(c->kill_grace_ms);
 }
 
 /* Answer the command with this token. Does nothing if it is answered already. */

@@ -88,9 +88,31 @@ def aborts(p):
 
 
 def timeouts(p):
-    see(p, "up -t", "up -d -t 1")
-    if p.c:
-        check(p.compose("up", "-d", "-t", "2") == 1 and "'stubborn'" in p.said, "-t promises no time that a service would not get", p.said)
+    project = "-p verbs-slow -f slow.yaml"
+    p.started.add("verbs-slow")
+    starts = {"slow": 0, "deaf": 0}
+
+    def then(line, *started):
+        see(p, f"slow: {line}", f"{project} {line}")
+        for service in started:
+            starts[service] += 1
+            p.wait(f"_{service}", starts[service])
+        see(p, f"slow: {line}", f"{project} ps -a --format {{{{.Service}}}}={{{{.State}}}}:{{{{.ExitCode}}}}", r"\w+=\w+:\d*")
+        p.say(f"slow: {line}", " ".join(p.lines("_slow.saved")))
+
+    then("up -d", "slow", "deaf")
+    then("restart -t 60 slow", "slow")
+    p.write("slow.yaml", (p.dir / "slow.yaml").read_text().replace("WORD: one", "WORD: two"))
+    then("up -d -t 60", "slow")
+    then("stop -t 60 slow")
+    with p.begin(*project.split(), "stop", "deaf") as waiting:
+        p.wait("_deaf.asked")
+        see(p, "slow: kill during a stop", f"{project} kill deaf")
+        p.say("slow: kill during a stop", waiting.end())
+    then("start", "slow", "deaf")
+    then("kill deaf")
+    then("start deaf", "deaf")
+    then("down -t 0")
 
 
 def dry_runs(p):

@@ -550,8 +550,11 @@ static void on_kill(struct world *w, const struct mu_msg *m)
     if (t != NULL && w->agents[t->agent].is_up && w->agents[t->agent].is_known) {
         if (w->kill_takes_ms == 0) {
             fake_update(w, m->task_id.s, MU_TASK_KILLED);
-        } else if (t->dies_ms == 0) {
-            t->dies_ms = w->now.mono_ms + w->kill_takes_ms;
+        } else {
+            /* As on an agent, a repeated KILL can only shorten the time. */
+            bool is_cut = m->has_grace && m->grace_ms < w->kill_takes_ms;
+            uint64_t at_ms = w->now.mono_ms + (is_cut ? m->grace_ms : w->kill_takes_ms);
+            t->dies_ms = t->dies_ms == 0 || at_ms < t->dies_ms ? at_ms : t->dies_ms;
         }
     } else if (t == NULL && agent < WORLD_AGENTS) {
         send_status(w, m->task_id.s, &m->agent_id,

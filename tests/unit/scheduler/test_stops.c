@@ -22,12 +22,17 @@ static struct mu_app *service(enum form form, size_t i, uint32_t instances)
 }
 
 /* One character for each service: its instances, 'x' to delete it, or '-' to leave it. */
-static void change(struct world *w, enum form form, const char *wish)
+static void
+change_within(struct world *w, enum form form, const char *wish, const uint64_t *grace_ms)
 {
     const struct mu_app *apps[SERVICES];
     const char *gone[SERVICES];
-    struct mu_command_request c = {
-        .struct_size = sizeof(c), .type = MU_CMD_APPS_PUT, .apps = apps, .ids = gone};
+    struct mu_command_request c = {.struct_size = sizeof(c),
+                                   .type = MU_CMD_APPS_PUT,
+                                   .apps = apps,
+                                   .ids = gone,
+                                   .force = grace_ms != NULL,
+                                   .kill_grace_ms = grace_ms};
     for (size_t i = 0; i < SERVICES; i++) {
         if (wish[i] == 'x') {
             gone[c.id_count++] = ids[i];
@@ -41,6 +46,11 @@ static void change(struct world *w, enum form form, const char *wish)
     for (size_t i = 0; i < c.app_count; i++) {
         mu_app_unref(apps[i]);
     }
+}
+
+static void change(struct world *w, enum form form, const char *wish)
+{
+    change_within(w, form, wish, NULL);
 }
 
 static void open_project(struct world *w, enum form form)
@@ -124,11 +134,50 @@ static void a_dependent_on_a_dead_host_holds_up_no_other_service(void **state)
     world_close(&w);
 }
 
+static void the_grace_period_of_a_command_holds_whenever_the_leader_dies(void **state)
+{
+    (void)state;
+    static const char *const left[SERVICES] = {"011", "001", "000"};
+    const uint64_t grace_ms = 3000;
+    for (size_t crash_at = 0; crash_at <= SERVICES; crash_at++) {
+        struct world w;
+        open_project(&w, COMPOSE);
+        change_within(&w, COMPOSE, "000", &grace_ms);
+        assert_left_after(&w, grace_ms / 2, "111");
+        for (size_t k = 0; k < SERVICES; k++) {
+            if (k == crash_at) {
+                world_crash(&w);
+            }
+            assert_left_after(&w, grace_ms, left[k]);
+        }
+        /* The next stop has the time of the definitions again. */
+        change(&w, COMPOSE, "111");
+        world_advance(&w, 30000);
+        change(&w, COMPOSE, "0--");
+        assert_left_after(&w, STOP_MS - 1000, "111");
+        world_close(&w);
+    }
+}
+
+static void a_second_stop_can_cut_the_first_one_short(void **state)
+{
+    (void)state;
+    struct world w;
+    open_project(&w, COMPOSE);
+    change(&w, COMPOSE, "000");
+    assert_left_after(&w, 1000, "111");
+    change_within(&w, COMPOSE, "000", &(uint64_t){0});
+    assert_left_after(&w, 1000, "000");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(dependents_exit_first_whenever_the_leader_dies),
         cmocka_unit_test(a_dependent_on_a_dead_host_holds_up_no_other_service),
+        cmocka_unit_test(the_grace_period_of_a_command_holds_whenever_the_leader_dies),
+        cmocka_unit_test(a_second_stop_can_cut_the_first_one_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

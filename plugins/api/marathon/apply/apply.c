@@ -136,6 +136,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
         .accepted_hazards = MU_HAZARD_SECOND_INSTANCE,
+        .kill_grace_ms = plug_stop_timeout_ms(&p->timeout),
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
@@ -326,6 +327,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
         bool is_known =
             strncmp(text, "expect=", 7) == 0 || guard != 0 || len == 0 ||
             strcmp(text, "rehearse=true") == 0 || read_release(c, text, &p->release) ||
+            plug_stop_timeout_parse(text, &p->timeout) ||
             (strchr(text, ' ') == NULL && strstr(" dryRun=true dryRun=false prune=true "
                                                  "prune=false force=true force=false "
                                                  "allWarnings=true allWarnings=false ",
@@ -341,7 +343,8 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
             mrt_call_refuse(
                 c, 400,
                 "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
-                "force=true, allow=GUARD, allWarnings=true, expect=TOKEN and group=ID.",
+                "force=true, allow=GUARD, allWarnings=true, stopTimeout=SECONDS, "
+                "expect=TOKEN and group=ID.",
                 len < 100 ? (int)len : 100, s);
             return false;
         }

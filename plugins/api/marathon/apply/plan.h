@@ -6,6 +6,7 @@
 #include <muster/json_writer.h>
 #include <muster/kind/api.h>
 
+#include "apps/applying/stop_timeout.h"
 #include "definitions/changes/codec_batch.h"
 #include "definitions/changes/codec_shown.h"
 #include "rights/viewer.h"
@@ -45,6 +46,7 @@ struct mrt_plan {
     struct mrt_batch batch;
     bool is_dry, prunes, forces, warns_of_all, wants_defaults;
     uint32_t allowed; /* enum plug_guard; all of them with `forces` */
+    struct plug_stop_timeout timeout;
     /* For POST /muster/releases. A rehearsal is a dry run that a running deployment can
      * refuse. `release` becomes the id of the deployment, unless it is empty. */
     bool rehearses;

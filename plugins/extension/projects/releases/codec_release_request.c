@@ -3,6 +3,7 @@
 
 #include "apps/applying/commit_subject.h"
 #include "apps/applying/guards.h"
+#include "apps/applying/stop_timeout.h"
 #include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "base/base64.h"
@@ -66,6 +67,8 @@ read_release_query(const char *query, struct rel_request *out, struct mu_error *
         } else if (plug_guard_parse_parameter(text) != 0) {
             out->allowed |= plug_guard_parse_parameter(text);
             (void)mu_buf_printf(&options, "&%s", text);
+        } else if (plug_stop_timeout_parse(text, &(struct plug_stop_timeout){0})) {
+            (void)mu_buf_printf(&options, "&%s", text);
         } else if (!read_switch(text, "dryRun", &out->is_dry) &&
                    !read_switch(text, "prune", &out->prunes) &&
                    !read_switch(text, "force", &out->forces) &&
@@ -73,7 +76,8 @@ read_release_query(const char *query, struct rel_request *out, struct mu_error *
             return mu_fail(
                 err, MU_E_INVALID,
                 "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
-                "force=true, allow=GUARD, allWarnings=true, expect=TOKEN and group=ID.",
+                "force=true, allow=GUARD, allWarnings=true, stopTimeout=SECONDS, "
+                "expect=TOKEN and group=ID.",
                 len < 60 ? (int)len : 60, at);
         }
         at += len;

@@ -202,6 +202,11 @@ struct scheduler_change {
     uint32_t former; /* enum former_health */
     bool owes_jobs;  /* for the note of `to`; the deployment's record lacks it */
 };
+/* The grace period of the tasks that a deployment stops, if its command has given one. */
+struct scheduler_grace {
+    bool is_given;
+    uint64_t ms;
+};
 struct scheduler_deployment_record {
     struct mu_uuid id;
     int64_t version_ms;
@@ -210,6 +215,7 @@ struct scheduler_deployment_record {
     struct mu_strings victims; /* ids of tasks that users killed with scale=true */
     struct mu_uuid undoes;     /* the release that this one rolls back; empty: none */
     char *author;              /* NULL: not known */
+    struct scheduler_grace grace;
 };
 struct scheduler_failure_record {
     char *app_id, *task_id, *host, *message;

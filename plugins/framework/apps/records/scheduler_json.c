@@ -289,6 +289,9 @@ static void deployment_encode(struct mu_jw *w,
     mu_strings_encode(w, &d->victims);
     mu_jw_opt_string(w, "undoes", d->undoes.s);
     mu_jw_opt_text(w, "author", d->author);
+    if (d->grace.is_given) {
+        mu_jw_kv_int(w, "grace", (int64_t)d->grace.ms);
+    }
     mu_jw_object_end(w);
 }
 
@@ -353,6 +356,8 @@ static struct scheduler_deployment_record *deployment_decode(struct mu_jr *r,
     mu_strings_decode(r, o, "victims", &d->victims);
     MU_JR_ID(r, o, "undoes", &d->undoes);
     d->author = mu_jr_strdup(r, o, "author");
+    d->grace.is_given = mu_jv_get(o, "grace") != NULL;
+    d->grace.ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     return d;
 }
 

@@ -244,6 +244,9 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     if (r->evidence != NULL) {
         c->evidence = (struct scheduler_evidence){true, *r->evidence};
     }
+    if (r->kill_grace_ms != NULL) {
+        c->grace = (struct scheduler_grace){true, *r->kill_grace_ms};
+    }
     mu_list_append(&s->commands.waiting, &c->link);
     s->commands.count++;
 }

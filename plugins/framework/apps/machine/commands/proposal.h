@@ -32,6 +32,7 @@ struct queued_command {  /* a copy of the request */
     bool is_automatic; /* a decision about a release: release_commands.h */
     char *client_ip, *uri, *principal;
     struct scheduler_evidence evidence;
+    struct scheduler_grace grace;
 };
 
 /* Why a command is refused. status is 0 if the command is accepted. */

@@ -150,6 +150,7 @@ static struct deployment *new_deployment(struct scheduler *s,
         mu_uuid_draw(&s->prng, &d->id);
     }
     d->author = mu_xstrdup(c->principal);
+    d->grace = c->grace;
     d->version_ms = next_version(s);
     return d;
 }

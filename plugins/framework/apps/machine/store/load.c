@@ -116,6 +116,7 @@ static void load_deployment(struct scheduler *s,
     d->version_ms = r->version_ms;
     d->release.undoes = r->undoes;
     d->author = mu_xstrdup(r->author);
+    d->grace = r->grace;
     d->change_count = r->change_count;
     d->changes = mu_xcalloc(r->change_count, sizeof(*d->changes));
     /* Most records only name the versions. resolve_change() finds the definitions when

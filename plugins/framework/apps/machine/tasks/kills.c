@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/sm.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
 #include "machine/emit.h"
 #include "machine/machine.h"
 #include "machine/orphans/ended.h"
@@ -30,6 +31,15 @@ void task_forget(struct scheduler *s, struct sched_task *t)
     store_task(s, t, false);
 }
 
+/* The grace period of a command is only for the tasks that existed before it. NULL: the
+ * task's definition decides. */
+static const uint64_t *given_grace_ms(const struct sched_task *t)
+{
+    const struct deployment *d = t->app->deployment;
+    bool is_given = d != NULL && d->grace.is_given && t->def->version_ms < d->version_ms;
+    return is_given ? &d->grace.ms : NULL;
+}
+
 static void send_kill(struct scheduler *s,
                       const struct sched_task *t,
                       const struct mu_task_id *id,
@@ -39,6 +49,9 @@ static void send_kill(struct scheduler *s,
     mu_msg_init(&m, MU_MSG_KILL);
     m.task_id = *id;
     m.agent_id = t->agent->id;
+    if (given_grace_ms(t) != NULL) {
+        grace_ms = given_grace_ms(t);
+    }
     m.has_grace = grace_ms != NULL;
     m.grace_ms = grace_ms != NULL ? *grace_ms : 0;
     emit_send(s, &m);
@@ -82,6 +95,9 @@ void task_end_executor(struct scheduler *s, const struct sched_task *t)
 static void insist_on_kill(struct scheduler *s, struct sched_task *t)
 {
     uint64_t grace_ms = t->def->has_kill_grace ? t->def->kill_grace_ms : 0;
+    if (given_grace_ms(t) != NULL) {
+        grace_ms = *given_grace_ms(t);
+    }
     if (task_rare(t)->kill_overdue_ms == 0) {
         task_edit_rare(t)->kill_overdue_ms =
             later_ms(later_ms(task_kill_leaves_ms(t), grace_ms), s->cfg.kill_retry_ms);
@@ -162,6 +178,16 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
         store_task(s, t, true);
     }
     task_touch(s, t);
+}
+
+void kills_repeat(struct scheduler *s, struct sched_app *a)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        struct sched_task *t = e->value;
+        if (t->phase == TASK_LAUNCHED && t->kill == KILL_STORED) {
+            send_or_put_off(s, t);
+        }
+    }
 }
 
 uint32_t kills_per_step(const struct scheduler *s)

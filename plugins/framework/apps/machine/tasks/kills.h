@@ -10,6 +10,8 @@
 void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored);
 /* Send KILL for t. This is also called to repeat the KILL until the task has ended. */
 void task_send_kill(struct scheduler *s, struct sched_task *t);
+/* Repeat the KILLs of the app's tasks now, because their grace period has changed. */
+void kills_repeat(struct scheduler *s, struct sched_app *a);
 /* Ask the master to shut down the custom executor of t, if t has one. */
 void task_end_executor(struct scheduler *s, const struct sched_task *t);
 /* End t and remove its record, without sending KILL. If its agent comes back and reports
