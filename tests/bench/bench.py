@@ -23,12 +23,12 @@ LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale
          "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
          "tokens": "tokens", "waits": "waits", "shop": "waits.shop", "long_life": "long_life", "leaks": "long_life.with_short_lists",
-         "host_memory": "host_memory", "image_change": "image_change", "first_pull": "first_pull", "native_host": "native_host", "everyday": "everyday",
+         "host_memory": "host_memory", "image_change": "image_change", "first_pull": "first_pull", "native_host": "native_host", "verbs": "verbs",
          "large_mount": "large_mount", "large_mount_times": "large_mount.run", "large_mount_memory": "large_mount.memory",
          "dead_host": "dead_host", "idle_agents": "idle_agents", "distant_target": "volume_times.distant_target",
          **{name: f"deploy_costs.{name}" for name in ("mounted_files", "many_projects", "large_image")},
          **{f"dead_host_{part}": f"dead_host.only_{part}" for part in ("partial", "cuts", "swarm", "upgrade", "saturated", "busy", "standby")}}
-SECOND_PARTS = {"waits": ["everyday"], "services": ["large_table"], "network": ["network.between_hosts", "network.one_change"], "dead_host": ["dead_host.only_standby", "idle_agents"],
+SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"], "dead_host": ["dead_host.only_standby", "idle_agents"],
                 "volumes": ["volume_times.distant_target"], "large_mount": ["large_mount.memory"]}  # they need a wrapper of their own
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
@@ -40,7 +40,7 @@ WRAPPERS = {  # sections that need a server: the wrapper that starts the server,
 WRAPPERS["network"] = (["with-dockerd", INTEGRATION / "with-zookeeper", "1"], "no hosts can be made here (needs root, docker.io and zookeeper)")
 WRAPPERS["https"] = WRAPPERS["isolation"] = WRAPPERS["waits.shop"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
 WRAPPERS["compose_builds"] = WRAPPERS["deploy_costs"] = WRAPPERS["image_change"] = WRAPPERS["native_host"] = WRAPPERS["waits"] = WRAPPERS["engine"]
-WRAPPERS["everyday"] = WRAPPERS["first_pull"] = WRAPPERS["large_mount"] = WRAPPERS["engine"]
+WRAPPERS["verbs"] = WRAPPERS["first_pull"] = WRAPPERS["large_mount"] = WRAPPERS["engine"]
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
 WRAPPERS["idle_agents"] = WRAPPERS["large_table"]
 WRAPPERS["tokens"] = WRAPPERS["jobs"]

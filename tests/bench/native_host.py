@@ -71,17 +71,21 @@ def measure(top, tool, rounds, c=None, with_engine=False):
     return {"up": statistics.median(ups[1:]), "exec": statistics.median(execs), "memory": memory}
 
 
+def end_helpers(c):
+    """The gateway and the name server outlive their agent, and would keep their ports from the next host."""
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # the process has exited
+            if os.readlink(process / "cwd").startswith(str(c.dir)):
+                cluster.kill([int(process.name)])
+
+
 @contextlib.contextmanager
 def host_for_compose(host):
     with host as c:
         os.environ["MUSTER_URL"] = f"http://127.0.0.1:{c.api}"
         cluster.wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
         yield c
-    # The gateway and the name server outlive their agent, and would keep their ports from the next host.
-    for process in pathlib.Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # the process has exited
-            if os.readlink(process / "cwd").startswith(str(c.dir)):
-                cluster.kill([int(process.name)])
+    end_helpers(c)
 
 
 def measure_host(host, rounds, with_engine):
