@@ -473,20 +473,29 @@ static int vf_write_piece(const struct vf_place *p, const struct vf_entry *e)
         }
         done += (size_t)len;
     }
+    if (!p->skips_syncs) {
+        os_begin_writeback(fd);
+    }
     /* Otherwise the last order would wait for the whole of a large file. */
     return (e->offset / VF_PIECE_BYTES) % 32 == 31 ? vf_result(fdatasync(fd)) : 0;
 }
 
-/* A file never gets the bits setuid and setgid, because the user chooses its owner. */
-static int vf_finish_file(struct vf_place *p, const struct vf_entry *e)
+/* Give the order's part its owner, mode and time, and return its descriptor. A file never
+ * gets the bits setuid and setgid, because the user chooses its owner. */
+static int vf_finish_part(struct vf_place *p, const struct vf_entry *e)
 {
     struct stat st = {0};
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = e->time_s}};
-    VF_AUTO_FD int fd = vf_open_file(p->top, e->target, O_WRONLY, &st);
+    int fd =
+        vf_is_part(e->target) ? vf_open_file(p->top, e->target, O_WRONLY, &st) : -EINVAL;
     int rc = fd < 0 ? fd : st.st_size != e->size ? -ESTALE : vf_set_owner(p, fd, *e);
     rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 0777));
     rc = rc < 0 || e->time_s == 0 ? rc : vf_result(futimens(fd, times));
-    return rc < 0 ? rc : vf_sync(p, fd);
+    if (rc < 0) {
+        vf_close(&fd);
+        return rc;
+    }
+    return fd;
 }
 
 /* Give the open file the content, the owner and the mode of the order's part. */
@@ -527,7 +536,8 @@ static int vf_make_link(struct vf_place *p, const struct vf_entry *e, const char
     return is_link ? vf_set_owner(p, fd, *e) : 0;
 }
 
-/* Make a file or link under another name, and rename it. */
+/* Rename a file's finished part, or make a link under another name and rename that. The
+ * caller syncs the directory. */
 static int vf_put(struct vf_place *p, const struct vf_entry *e)
 {
     char link[64];
@@ -540,8 +550,6 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
         rc = vf_make_link(p, e, part);
     } else if (!vf_is_part(part)) {
         return -EINVAL;
-    } else if (p->parts == p->top) {
-        rc = vf_finish_file(p, e);
     }
     rc = rc < 0 ? rc : vf_check_was(p, e);
     /* What cannot be opened for writing is replaced, such as a running program. */
@@ -556,7 +564,7 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
     if (rc < 0 || overwrites) {
         (void)unlinkat(p->parts, part, 0); /* or the next copy removes it */
     }
-    return rc < 0 ? rc : vf_sync(p, p->dir);
+    return rc;
 }
 
 static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
@@ -622,13 +630,17 @@ static int vf_walk_to_record(struct vf_place *p)
     return vf_result(p->dir);
 }
 
+static int vf_walk_to(struct vf_place *p, const char *path, bool makes)
+{
+    return strcmp(path, PLUG_SENT) == 0 ? vf_walk_to_record(p) : vf_walk(p, path, makes);
+}
+
 static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
 {
     char target[PATH_MAX];
     bool makes =
         order->kind == VF_FILE || order->kind == VF_DIRECTORY || order->kind == VF_LINK;
-    int rc = strcmp(order->path, PLUG_SENT) == 0 ? vf_walk_to_record(p)
-                                                 : vf_walk(p, order->path, makes);
+    int rc = vf_walk_to(p, order->path, makes);
     if (order->kind == VF_STAT) {
         struct vf_entry e = {.kind = VF_OTHER};
         p->hole_bytes_max = order->offset;
@@ -655,7 +667,8 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     case VF_DIRECTORY:
         return vf_make_directory(p, order);
     default:
-        return makes ? vf_put(p, order) : -EINVAL;
+        rc = makes ? vf_put(p, order) : -EINVAL;
+        return rc < 0 ? rc : vf_sync(p, p->dir);
     }
 }
 
@@ -704,22 +717,129 @@ static int vf_run_order(struct vf_place *p, const struct vf_entry *order)
     return rc;
 }
 
+static int vf_refuse(struct mu_error *err, int rc, const struct vf_entry *order)
+{
+    return mu_fail(err, rc, "'%.150s': %s", order->path, vf_reason(rc));
+}
+
+/* Consecutive orders for files share their waits for the disk: all parts are written,
+ * then all are synced, then all are renamed, and then their directory is synced once. */
+enum { GROUP_MAX = 64 };
+struct vf_group {
+    struct vf_entry files[GROUP_MAX];
+    int fds[GROUP_MAX]; /* of their finished parts */
+    size_t count;
+    const char *next_part; /* it has pieces, but no file yet; NULL: none */
+};
+
+static void vf_discard_part(const struct vf_place *p, const char *part)
+{
+    if (part != NULL && vf_is_part(part)) {
+        (void)unlinkat(p->top, part, 0); /* or the next copy removes it */
+    }
+}
+
+static size_t vf_directory_len(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? (size_t)(slash - path) : 0;
+}
+
+/* May the order run before the group's files have their names? The record of `apply` is a
+ * group of its own, because it must be on the disk before or after the files. */
+static bool vf_joins(const struct vf_group *g, const struct vf_entry *order)
+{
+    if (order->kind != VF_PIECE && order->kind != VF_FILE) {
+        return false;
+    }
+    const char *part = order->kind == VF_PIECE ? order->path : order->target;
+    for (size_t i = 0; i < g->count; i++) {
+        if (strcmp(g->files[i].target, part) == 0 || vf_is_part(g->files[i].path)) {
+            return false;
+        }
+    }
+    if (order->kind == VF_PIECE || g->count == 0) {
+        return true;
+    }
+    const char *first = g->files[0].path;
+    size_t len = vf_directory_len(first);
+    return g->count < GROUP_MAX && vf_directory_len(order->path) == len &&
+           strncmp(order->path, first, len) == 0 && strcmp(first, PLUG_SENT) != 0 &&
+           strcmp(order->path, PLUG_SENT) != 0;
+}
+
+static int
+vf_group_add(struct vf_place *p, struct vf_group *g, const struct vf_entry *order)
+{
+    if (order->kind == VF_PIECE) {
+        g->next_part = order->path;
+        return vf_run_order(p, order);
+    }
+    g->next_part = NULL;
+    int rc = vf_walk_to(p, order->path, true);
+    int fd = rc < 0 ? rc : vf_finish_part(p, order);
+    if (fd < 0) {
+        vf_discard_part(p, order->target);
+        return fd;
+    }
+    g->files[g->count] = *order;
+    g->fds[g->count++] = fd;
+    return 0;
+}
+
+/* Put the files in their places, up to the first that fails, and empty the group. */
+static int vf_group_settle(struct vf_place *p, struct vf_group *g, struct mu_error *err)
+{
+    int rc = 0;
+    size_t count = g->count, done = 0;
+    g->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        int synced = rc < 0 ? 0 : vf_sync(p, g->fds[i]);
+        rc = synced < 0 ? vf_refuse(err, synced, &g->files[i]) : rc;
+        vf_close(&g->fds[i]);
+    }
+    while (rc == 0 && done < count) {
+        const struct vf_entry *file = &g->files[done++];
+        rc = vf_walk_to(p, file->path, true);
+        rc = rc < 0 ? rc : vf_put(p, file);
+        rc = rc < 0 || done < count ? rc : vf_sync(p, p->dir);
+        rc = rc < 0 ? vf_refuse(err, rc, file) : 0;
+    }
+    for (; done < count; done++) {
+        vf_discard_part(p, g->files[done].target);
+    }
+    if (rc < 0) {
+        vf_discard_part(p, g->next_part);
+    }
+    return rc;
+}
+
 static int
 vf_run_orders(struct vf_place *p, const char *orders, size_t len, struct mu_error *err)
 {
-    for (const char *at = orders; at < orders + len;) {
+    mu_auto_free struct vf_group *g = mu_xcalloc(1, sizeof(*g));
+    int rc = 0;
+    for (const char *at = orders; rc == 0 && at < orders + len;) {
         struct vf_entry order;
         if (!vf_decode(&at, orders + len, &order)) {
-            return mu_fail(err, -EINVAL, "an order is malformed");
+            rc = mu_fail(err, -EINVAL, "an order is malformed");
+            break;
         }
-        int rc = p->budget != NULL ? vf_admit(p, &order) : 0;
-        rc = rc < 0 ? rc : vf_run_order(p, &order);
+        if (!vf_joins(g, &order) && (rc = vf_group_settle(p, g, err)) < 0) {
+            break;
+        }
+        rc = p->budget != NULL ? vf_admit(p, &order) : 0;
+        if (rc == 0) {
+            rc = order.kind == VF_FILE || order.kind == VF_PIECE
+                     ? vf_group_add(p, g, &order)
+                     : vf_run_order(p, &order);
+        }
         rc = rc == 0 && !mu_buf_ok(p->out) ? -E2BIG : rc;
-        if (rc < 0) {
-            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
-        }
+        rc = rc < 0 ? vf_refuse(err, rc, &order) : 0;
     }
-    return 0;
+    /* The orders before a failed one still count. */
+    int settled = vf_group_settle(p, g, err);
+    return settled < 0 ? settled : rc;
 }
 
 static int

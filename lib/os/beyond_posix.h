@@ -107,6 +107,10 @@ static inline int os_unlink(int dir, const char *name);
 /* Reserve room on the disk, and keep the file's size. It may fail with EOPNOTSUPP. */
 static inline int os_reserve(int fd, off_t size);
 
+/* Begin to write the file's changes to the disk, so that a later fsync() has less to wait
+ * for. It is only a hint. */
+static inline void os_begin_writeback(int fd);
+
 /* Whether a process has this file open for writing. `fd` must be read-only. Returns false
  * where that is unknown: on macOS, on NFS, and for another user's file without root. */
 static inline bool os_has_writer(int fd);

@@ -99,6 +99,11 @@ static inline int os_unlink(int dir, const char *name)
     return unlinkat(dir, name, 0);
 }
 
+static inline void os_begin_writeback(int fd)
+{
+    (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); /* fsync() reports errors */
+}
+
 static inline int os_reserve(int fd, off_t size)
 {
     return fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, size);

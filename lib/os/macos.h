@@ -126,6 +126,11 @@ static inline int os_unlink(int dir, const char *name)
     return os_fail_with(is_directory ? EISDIR : EPERM);
 }
 
+static inline void os_begin_writeback(int fd)
+{
+    (void)fd;
+}
+
 static inline int os_reserve(int fd, off_t size)
 {
     (void)fd;
