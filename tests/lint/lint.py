@@ -37,7 +37,7 @@ PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "li
                      "lib/apps/project_secrets.h", "lib/apps/compose/wording.h", "lib/apps/backups/recovery.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h",
-                     "lib/apps/applying/manual.h", "lib/apps/applying/old_passwords.h", "lib/apps/applying/guards.h", "lib/apps/app_failover.h",
+                     "lib/apps/applying/manual.h", "lib/apps/applying/old_passwords.h", "lib/apps/applying/guards.h", "lib/apps/applying/stop_timeout.h", "lib/apps/app_failover.h",
                      "lib/apps/app_fields.h", "lib/apps/backups/pins.h", "lib/apps/task_files.h", "lib/views/problem_keys.h",
                      "lib/containers/compose_labels.h", "lib/containers/images/ids.h", "lib/containers/partners.h", "lib/apps/applying/project_keys.h",
                      "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h",

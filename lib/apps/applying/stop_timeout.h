@@ -3,7 +3,11 @@
 #ifndef MU_APPS_APPLYING_STOP_TIMEOUT_H
 #define MU_APPS_APPLYING_STOP_TIMEOUT_H
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+
+#include <muster/kind/api.h>
 
 #include "base/parse.h"
 
@@ -35,10 +39,17 @@ static inline bool plug_stop_timeout_parse(const char *parameter,
            plug_stop_timeout_set(out, seconds);
 }
 
-/* For `kill_grace_ms` of struct mu_command_request. */
-static inline const uint64_t *plug_stop_timeout_ms(const struct plug_stop_timeout *t)
+/* Give the app this time in `kill_graces` of struct mu_command_request, if there is one.
+ */
+static inline void plug_stop_timeout_give(const struct plug_stop_timeout *t,
+                                          const char *app_id,
+                                          struct mu_pairs *graces)
 {
-    return t->is_given ? &t->ms : NULL;
+    char text[24];
+    if (t->is_given) {
+        (void)snprintf(text, sizeof(text), "%" PRIu64, t->ms);
+        mu_pairs_add(graces, app_id, text);
+    }
 }
 
 #endif

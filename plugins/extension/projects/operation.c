@@ -185,13 +185,20 @@ static void submit_apps(struct prj_operation *o)
     }
     cmd.is_rollback = o->order.action == PRJ_DO_ROLLBACK; /* as its release will be */
     cmd.keeps_dependents = o->order.keeps_dependents;
-    cmd.kill_grace_ms = plug_stop_timeout_ms(&o->order.timeout);
+    /* The command may also name apps whose deployment it only finishes. */
+    struct mu_pairs graces = {0};
+    for (size_t i = 0; i < o->plan.apps.count; i++) {
+        plug_stop_timeout_give(&o->order.timeout, prj_app_step_id(&o->plan.apps.v[i]),
+                               &graces);
+    }
+    cmd.kill_graces = &graces;
     if (o->order.keeps_images) {
         cmd.keeps_images = true;
     }
     if (o->plan.apps.count > 0 || o->plan.removes_group) {
         submit_if_allowed(o, &cmd);
     }
+    mu_pairs_release(&graces);
     prj_app_command_release(&c);
 }
 

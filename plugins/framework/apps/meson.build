@@ -19,6 +19,7 @@ scheduler_sources = files(
     'machine/commands/digest_command.c',
     'machine/commands/probation_commands.c',
     'machine/commands/forecast.c',
+    'machine/commands/graces.c',
     'machine/commands/group_limits.c',
     'machine/commands/marks.c',
     'machine/commands/pod_check.c',

@@ -125,17 +125,25 @@ static char **copy_texts(const char *const *texts, size_t count)
     return out;
 }
 
+/* The caller frees the copy with free_pairs(). Both accept NULL. */
+static const struct mu_pairs *copy_pairs(const struct mu_pairs *pairs)
+{
+    if (pairs == NULL) {
+        return NULL;
+    }
+    struct mu_pairs *copy = MU_NEW(struct mu_pairs);
+    mu_pairs_copy(copy, pairs);
+    return copy;
+}
+
 static void command_copy(struct mu_command_request *dst,
                          const struct mu_command_request *src)
 {
     /* The request of a plugin of ABI 0.13 ends before this field. */
     *dst = (struct mu_command_request){0};
-    memcpy(dst, src, offsetof(struct mu_command_request, kill_grace_ms));
-    if (MU_HAS(struct mu_command_request, src, kill_grace_ms) &&
-        src->kill_grace_ms != NULL) {
-        uint64_t *grace_ms = MU_NEW(uint64_t);
-        *grace_ms = *src->kill_grace_ms;
-        dst->kill_grace_ms = grace_ms;
+    memcpy(dst, src, offsetof(struct mu_command_request, kill_graces));
+    if (MU_HAS(struct mu_command_request, src, kill_graces)) {
+        dst->kill_graces = copy_pairs(src->kill_graces);
     }
     const struct mu_app **apps = mu_xcalloc(src->app_count + 1, sizeof(*apps));
     for (size_t i = 0; i < src->app_count; i++) {
@@ -153,11 +161,7 @@ static void command_copy(struct mu_command_request *dst,
         (const char *const *)copy_texts(dst->lenient_groups, dst->lenient_group_count);
     dst->again = (const char *const *)copy_texts(dst->again, dst->again_count);
     dst->declared = (const char *const *)copy_texts(dst->declared, dst->declared_count);
-    if (dst->expected != NULL) {
-        struct mu_pairs *expected = MU_NEW(struct mu_pairs);
-        mu_pairs_copy(expected, dst->expected);
-        dst->expected = expected;
-    }
+    dst->expected = copy_pairs(dst->expected);
     dst->client_ip = mu_xstrdup(src->client_ip);
     dst->uri = mu_xstrdup(src->uri);
     dst->principal = mu_xstrdup(dst->principal);
@@ -183,6 +187,15 @@ static void free_texts(const char *const *texts, size_t count)
     free_const(texts);
 }
 
+static void free_pairs(const struct mu_pairs *pairs)
+{
+    if (pairs != NULL) {
+        struct mu_pairs copy = *pairs;
+        mu_pairs_release(&copy);
+        free_const(pairs);
+    }
+}
+
 static void command_release(struct mu_command_request *c)
 {
     for (size_t i = 0; i < c->app_count; i++) {
@@ -196,16 +209,12 @@ static void command_release(struct mu_command_request *c)
     free_texts(c->lenient_groups, c->lenient_group_count);
     free_texts(c->again, c->again_count);
     free_texts(c->declared, c->declared_count);
-    if (c->expected != NULL) {
-        struct mu_pairs expected = *c->expected;
-        mu_pairs_release(&expected);
-        free_const(c->expected);
-    }
+    free_pairs(c->expected);
+    free_pairs(c->kill_graces);
     free_const(c->client_ip);
     free_const(c->uri);
     free_const(c->principal);
     free_const(c->evidence);
-    free_const(c->kill_grace_ms);
 }
 
 /* Answer the command with this token. Does nothing if it is answered already. */

@@ -21,19 +21,24 @@ static struct mu_app *service(enum form form, size_t i, uint32_t instances)
     return a;
 }
 
-/* One character for each service: its instances, 'x' to delete it, or '-' to leave it. */
+/* `wish` has one character for each service: its instances, 'x' to delete it, or '-' to
+ * leave it. `graces` has the grace period of each in seconds, or '-'. */
 static void
-change_within(struct world *w, enum form form, const char *wish, const uint64_t *grace_ms)
+change_within(struct world *w, enum form form, const char *wish, const char *graces)
 {
     const struct mu_app *apps[SERVICES];
     const char *gone[SERVICES];
+    struct mu_pairs given = {0};
     struct mu_command_request c = {.struct_size = sizeof(c),
                                    .type = MU_CMD_APPS_PUT,
                                    .apps = apps,
                                    .ids = gone,
-                                   .force = grace_ms != NULL,
-                                   .kill_grace_ms = grace_ms};
+                                   .force = true,
+                                   .kill_graces = &given};
     for (size_t i = 0; i < SERVICES; i++) {
+        if (graces[i] != '-') {
+            mu_pairs_add(&given, ids[i], (char[]){graces[i], '0', '0', '0', '\0'});
+        }
         if (wish[i] == 'x') {
             gone[c.id_count++] = ids[i];
         } else if (wish[i] != '-') {
@@ -43,6 +48,7 @@ change_within(struct world *w, enum form form, const char *wish, const uint64_t 
     uint64_t command = world_command(w, &c);
     world_run(w);
     assert_ok(w, command);
+    mu_pairs_release(&given);
     for (size_t i = 0; i < c.app_count; i++) {
         mu_app_unref(apps[i]);
     }
@@ -50,7 +56,7 @@ change_within(struct world *w, enum form form, const char *wish, const uint64_t 
 
 static void change(struct world *w, enum form form, const char *wish)
 {
-    change_within(w, form, wish, NULL);
+    change_within(w, form, wish, "---");
 }
 
 static void open_project(struct world *w, enum form form)
@@ -142,7 +148,7 @@ static void the_grace_period_of_a_command_holds_whenever_the_leader_dies(void **
     for (size_t crash_at = 0; crash_at <= SERVICES; crash_at++) {
         struct world w;
         open_project(&w, COMPOSE);
-        change_within(&w, COMPOSE, "000", &grace_ms);
+        change_within(&w, COMPOSE, "000", "333");
         assert_left_after(&w, grace_ms / 2, "111");
         for (size_t k = 0; k < SERVICES; k++) {
             if (k == crash_at) {
@@ -159,16 +165,29 @@ static void the_grace_period_of_a_command_holds_whenever_the_leader_dies(void **
     }
 }
 
-static void a_second_stop_can_cut_the_first_one_short(void **state)
+static void a_second_stop_cuts_only_its_own_apps_short(void **state)
 {
     (void)state;
-    struct world w;
-    open_project(&w, COMPOSE);
-    change(&w, COMPOSE, "000");
-    assert_left_after(&w, 1000, "111");
-    change_within(&w, COMPOSE, "000", &(uint64_t){0});
-    assert_left_after(&w, 1000, "000");
-    world_close(&w);
+    static const struct {
+        const char *first, *first_graces, *second, *graces, *left;
+    } rows[] = {
+        {"000", "---", "000", "000", "000"},
+        {"000", "---", "0--", "0--", "011"},
+        {"00-", "---", "000", "000", "000"},
+        {"00-", "---", "000", "0-0", "010"},
+        /* These replace the first deployment, and finish its work. */
+        {"00-", "---", "x00", "0--", "011"},
+        {"00-", "22-", "x00", "0--", "001"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct world w;
+        open_project(&w, COMPOSE);
+        change_within(&w, COMPOSE, rows[i].first, rows[i].first_graces);
+        assert_left_after(&w, 1000, "111");
+        change_within(&w, COMPOSE, rows[i].second, rows[i].graces);
+        assert_left_after(&w, 3000, rows[i].left);
+        world_close(&w);
+    }
 }
 
 int main(void)
@@ -177,7 +196,7 @@ int main(void)
         cmocka_unit_test(dependents_exit_first_whenever_the_leader_dies),
         cmocka_unit_test(a_dependent_on_a_dead_host_holds_up_no_other_service),
         cmocka_unit_test(the_grace_period_of_a_command_holds_whenever_the_leader_dies),
-        cmocka_unit_test(a_second_stop_can_cut_the_first_one_short),
+        cmocka_unit_test(a_second_stop_cuts_only_its_own_apps_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -166,9 +166,10 @@ struct mu_command_request {
     bool is_rollback;  /* since 0.12: APPS_PUT: `release.before` has run for these apps */
     bool keeps_images; /* since 0.13: APP_RESTART: resolve no tag again */
     bool keeps_dependents; /* since 0.13: APP_RESTART: ignore `dependsOn[].restart` */
-    /* Since 0.14. APPS_PUT, APP_RESTART: the grace period of the tasks that the change
-     * stops, instead of that in their definitions. NULL: none is given. */
-    const uint64_t *kill_grace_ms;
+    /* Since 0.14. APPS_PUT, APP_RESTART: id -> milliseconds in decimal. That is the grace
+     * period of the app's present tasks, if this change or a running one stops them. May
+     * be NULL. */
+    const struct mu_pairs *kill_graces;
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };

@@ -109,7 +109,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     const struct mrt_plan *p = c->state;
     const struct mu_app **apps = plug_alloc_array(p->item_count + 1, sizeof(void *));
     const char **ids = plug_alloc_array(p->item_count + 1, sizeof(*ids));
-    struct mu_pairs expected = {0};
+    struct mu_pairs expected = {0}, graces = {0};
     struct mu_strings declared = {0};
     for (size_t i = 0; i < p->batch.app_count; i++) {
         mu_strings_add(&declared, p->batch.apps[i].app->id);
@@ -136,7 +136,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
         .accepted_hazards = MU_HAZARD_SECOND_INSTANCE,
-        .kill_grace_ms = plug_stop_timeout_ms(&p->timeout),
+        .kill_graces = &graces,
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
@@ -147,6 +147,9 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
             "%lld", item->stored != NULL ? (long long)item->stored->version_ms : 0);
         mu_pairs_add(&expected, item->id, version);
         free(version);
+        if (item->fate != MRT_STAYS) {
+            plug_stop_timeout_give(&p->timeout, item->id, &graces);
+        }
         if (item->fate == MRT_DELETED) {
             ids[cmd.id_count++] = item->id;
         } else if (is_trial || item->fate != MRT_STAYS) {
@@ -158,6 +161,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     }
     mrt_call_submit(c, &cmd, answer_plan);
     mu_pairs_release(&expected);
+    mu_pairs_release(&graces);
     mu_strings_release(&declared);
     free(apps);
     free(ids);

@@ -181,6 +181,11 @@ struct scheduler_baseline {
     bool allows_fewer_ports; /* a user has accepted that `ports` stay closed */
 };
 /* The change that a deployment makes to one app. */
+/* The grace period of the tasks that a change stops, if a command has given one. */
+struct scheduler_grace {
+    bool is_given;
+    uint64_t ms;
+};
 struct scheduler_change {
     /* The definitions before and after the deployment, as counted references that this
      * struct owns. `from` is NULL for a new app, and `to` for a deleted one. */
@@ -199,13 +204,9 @@ struct scheduler_change {
     int64_t back_ms;
     struct scheduler_before before;
     struct scheduler_baseline baseline;
+    struct scheduler_grace grace;
     uint32_t former; /* enum former_health */
     bool owes_jobs;  /* for the note of `to`; the deployment's record lacks it */
-};
-/* The grace period of the tasks that a deployment stops, if its command has given one. */
-struct scheduler_grace {
-    bool is_given;
-    uint64_t ms;
 };
 struct scheduler_deployment_record {
     struct mu_uuid id;
@@ -215,7 +216,6 @@ struct scheduler_deployment_record {
     struct mu_strings victims; /* ids of tasks that users killed with scale=true */
     struct mu_uuid undoes;     /* the release that this one rolls back; empty: none */
     char *author;              /* NULL: not known */
-    struct scheduler_grace grace;
 };
 struct scheduler_failure_record {
     char *app_id, *task_id, *host, *message;

@@ -275,6 +275,9 @@ static void deployment_encode(struct mu_jw *w,
         mu_jw_opt_true(w, "was_broken", c->baseline.was_broken);
         mu_jw_opt_true(w, "has_served", c->baseline.has_served);
         mu_jw_opt_true(w, "fewer_ports", c->baseline.allows_fewer_ports);
+        if (c->grace.is_given) {
+            mu_jw_kv_int(w, "grace", (int64_t)c->grace.ms);
+        }
         if (c->before.since_ms != 0) {
             mu_jw_kv_string(w, "jobs_origin", c->before.origin.s);
             mu_jw_kv_int(w, "jobs_since", c->before.since_ms);
@@ -289,9 +292,6 @@ static void deployment_encode(struct mu_jw *w,
     mu_strings_encode(w, &d->victims);
     mu_jw_opt_string(w, "undoes", d->undoes.s);
     mu_jw_opt_text(w, "author", d->author);
-    if (d->grace.is_given) {
-        mu_jw_kv_int(w, "grace", (int64_t)d->grace.ms);
-    }
     mu_jw_object_end(w);
 }
 
@@ -326,6 +326,8 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->baseline.was_broken = mu_jr_bool(r, e, "was_broken");
     c->baseline.has_served = mu_jr_bool(r, e, "has_served");
     c->baseline.allows_fewer_ports = mu_jr_bool(r, e, "fewer_ports");
+    c->grace.is_given = mu_jv_get(e, "grace") != NULL;
+    c->grace.ms = mu_jr_uint(r, e, "grace", INT64_MAX);
     MU_JR_ID(r, e, "jobs_origin", &c->before.origin);
     c->before.since_ms = mu_jr_int(r, e, "jobs_since");
     c->before.tries = (uint32_t)mu_jr_uint(r, e, "jobs_tries", INT32_MAX / 2);
@@ -356,8 +358,6 @@ static struct scheduler_deployment_record *deployment_decode(struct mu_jr *r,
     mu_strings_decode(r, o, "victims", &d->victims);
     MU_JR_ID(r, o, "undoes", &d->undoes);
     d->author = mu_jr_strdup(r, o, "author");
-    d->grace.is_given = mu_jv_get(o, "grace") != NULL;
-    d->grace.ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     return d;
 }
 

@@ -5,6 +5,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/definition.h"
 #include "machine/commands/digest_command.h"
+#include "machine/commands/graces.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/release_commands.h"
@@ -204,6 +205,7 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     }
     if (p->changes_tree) {
         begin_deployment(s, p);
+        graces_apply(s, p);
     }
     const char *principal = mu_arena_strdup(&s->arena, p->command->principal);
     for (size_t i = first_effect; i < s->out->count; i++) {

@@ -222,6 +222,9 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     if (r->expected != NULL) {
         mu_pairs_copy(&c->expected, r->expected);
     }
+    if (r->kill_graces != NULL) {
+        mu_pairs_copy(&c->kill_graces, r->kill_graces);
+    }
     c->dry_run = r->dry_run;
     c->force = r->force;
     c->keeps_guards = r->keeps_guards;
@@ -243,9 +246,6 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     c->principal = mu_xstrdup(r->principal);
     if (r->evidence != NULL) {
         c->evidence = (struct scheduler_evidence){true, *r->evidence};
-    }
-    if (r->kill_grace_ms != NULL) {
-        c->grace = (struct scheduler_grace){true, *r->kill_grace_ms};
     }
     mu_list_append(&s->commands.waiting, &c->link);
     s->commands.count++;

@@ -24,6 +24,7 @@ void queued_command_free(struct queued_command *c)
     mu_strings_release(&c->enforcing_groups);
     mu_strings_release(&c->lenient_groups);
     mu_pairs_release(&c->expected);
+    mu_pairs_release(&c->kill_graces);
     mu_strings_release(&c->again);
     mu_map_release(&c->declared);
     free(c->client_ip);

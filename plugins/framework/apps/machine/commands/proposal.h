@@ -21,7 +21,7 @@ struct queued_command {  /* a copy of the request */
     } apps;
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
     size_t ids_done; /* by the stored parts of a large kill; these ids are NULL */
-    struct mu_pairs expected;
+    struct mu_pairs expected, kill_graces;
     struct mu_strings again;
     struct mu_map declared; /* a set of ids */
     uint32_t accepted_hazards;
@@ -32,7 +32,6 @@ struct queued_command {  /* a copy of the request */
     bool is_automatic; /* a decision about a release: release_commands.h */
     char *client_ip, *uri, *principal;
     struct scheduler_evidence evidence;
-    struct scheduler_grace grace;
 };
 
 /* Why a command is refused. status is 0 if the command is accepted. */

@@ -20,6 +20,7 @@
 #include "machine/apps/same_task.h"
 #include "machine/commands/again.h"
 #include "machine/commands/borrow_check.h"
+#include "machine/commands/graces.h"
 #include "machine/commands/group_limits.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
@@ -150,7 +151,6 @@ static struct deployment *new_deployment(struct scheduler *s,
         mu_uuid_draw(&s->prng, &d->id);
     }
     d->author = mu_xstrdup(c->principal);
-    d->grace = c->grace;
     d->version_ms = next_version(s);
     return d;
 }
@@ -498,6 +498,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
         return;
     }
     take_over(s, p);
+    graces_propose(s, p);
     release_prepare(s, p);
     deployment_plan(s, d);
     o->status = group_limits_check_deployments(s, p, o);

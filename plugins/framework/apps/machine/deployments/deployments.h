@@ -51,7 +51,6 @@ struct deployment {
     struct change_state *states;      /* one per change */
     size_t change_count;
     struct mu_strings victims; /* ids of tasks that users asked to kill, sorted */
-    struct scheduler_grace grace;
     struct planner_plan plan;
     /* The number of the current step, beginning with 1. 0: no step has begun. */
     size_t current;

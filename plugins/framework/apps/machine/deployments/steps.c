@@ -19,7 +19,6 @@
 #include "machine/releases/probation.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
-#include "machine/tasks/kills.h"
 #include "machine/tasks/tasks.h"
 
 /* Return an allocated array with one flag per change: true if a user asked to kill a task
@@ -125,9 +124,6 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         }
         set_demands(s, a, &d->changes[i]);
         app_mark_dirty(s, a);
-        if (d->grace.is_given) {
-            kills_repeat(s, a);
-        }
         /* An earlier leader has paused the deployment. */
         if (d->changes[i].is_paused) {
             d->release.halt = HALT_PAUSED;

@@ -116,7 +116,6 @@ static void load_deployment(struct scheduler *s,
     d->version_ms = r->version_ms;
     d->release.undoes = r->undoes;
     d->author = mu_xstrdup(r->author);
-    d->grace = r->grace;
     d->change_count = r->change_count;
     d->changes = mu_xcalloc(r->change_count, sizeof(*d->changes));
     /* Most records only name the versions. resolve_change() finds the definitions when
@@ -128,6 +127,7 @@ static void load_deployment(struct scheduler *s,
             .to = c->to != NULL ? mu_app_ref(c->to) : NULL,
             .app_id = mu_xstrdup(c->app_id),
             .restart = c->restart,
+            .grace = c->grace,
             .from_ms = c->from_ms,
             .to_ms = c->to_ms,
             .is_release = c->is_release,

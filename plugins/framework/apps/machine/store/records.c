@@ -96,7 +96,6 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
     r->version_ms = d->version_ms;
     r->undoes = d->release.undoes;
     r->author = mu_xstrdup(d->author);
-    r->grace = d->grace;
     r->changes = mu_xcalloc(d->change_count, sizeof(*r->changes));
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
@@ -111,6 +110,7 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
             .to_ms = c->to != NULL ? c->to->version_ms : 0,
             .app_id = mu_xstrdup(c->app_id),
             .restart = c->restart,
+            .grace = c->grace,
             .is_release = c->is_release,
             .is_promoted = c->is_promoted,
             .is_paused = c->is_paused,

@@ -36,8 +36,11 @@ void task_forget(struct scheduler *s, struct sched_task *t)
 static const uint64_t *given_grace_ms(const struct sched_task *t)
 {
     const struct deployment *d = t->app->deployment;
-    bool is_given = d != NULL && d->grace.is_given && t->def->version_ms < d->version_ms;
-    return is_given ? &d->grace.ms : NULL;
+    if (d == NULL || t->def->version_ms >= d->version_ms) {
+        return NULL;
+    }
+    const struct scheduler_grace *grace = &d->changes[t->app->change].grace;
+    return grace->is_given ? &grace->ms : NULL;
 }
 
 static void send_kill(struct scheduler *s,
