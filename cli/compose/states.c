@@ -184,6 +184,9 @@ static int act_on_selection(struct verb *v,
     if (!has_services) {
         return report_no_work(v, action);
     }
+    v->s->skips_watch =
+        (strcmp(action, "start") == 0 || strcmp(action, "restart") == 0) &&
+        !verb_has(v, VERB_WAIT);
     if (strcmp(action, "start") == 0) {
         return start_selection(v, apps);
     }

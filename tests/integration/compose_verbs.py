@@ -347,6 +347,12 @@ def up_leaves_the_watch_and_the_services_to_the_cluster():
         p.change(other=service())
         p("up", "-d", "--force-recreate", "other")
         check(p.ids("other") not in ([], other), "--force-recreate restarts")
+        p("stop", "web")
+        p("start", "web")
+        check("/watch/web" in muster("deployment", "list", "--json").stdout and len(p.ids("web")) == 1, "start leaves the watch to the cluster too")
+        web = p.ids("web")
+        p("restart", "--force", "web")
+        check("/watch/web" in muster("deployment", "list", "--json").stdout and p.ids("web") not in ([], web), "so does restart")
 
 
 def a_first_release_that_crashes_shows_why_and_takes_a_fix():

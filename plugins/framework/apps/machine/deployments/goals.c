@@ -280,6 +280,10 @@ static bool new_version_serves(const struct sched_app *a)
     if (goal_has_its_instances(a)) {
         return true;
     }
+    /* People restart an app to end its old processes. */
+    if (a->restart_ms != 0 && tally_present(&a->tally, 1) > 0) {
+        return false;
+    }
     goal_of(a, &g);
     const uint32_t *n = a->tally.n[0];
     return (g.mode == GOAL_RESTART || g.mode == GOAL_SCALE) && g.count > 0 &&
