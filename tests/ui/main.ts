@@ -20,6 +20,7 @@ import { Shop } from "./shop";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
 import { volumeTests } from "./volumes";
+import { wordTests } from "./words";
 
 /* A host name that Muster does not know. An attacker could make such a name resolve to
  * this host (DNS rebinding), so Muster accepts no changes from a page that was opened
@@ -477,6 +478,7 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
     await cluster.start();
     for (const [name, test] of all) {
       if (process.env.TEST_SHORT && ONLY_LONG.some((start) => name.startsWith(start))) continue;
+      if (!new RegExp(process.env.UI_TESTS ?? "").test(name)) continue;
       try {
         await test({ cluster, page });
         assert.deepEqual(complaints.splice(0), [], "the browser reported errors");
@@ -547,7 +549,19 @@ async function testAll(): Promise<number> {
   return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), [...signInTests, ...peopleTests]));
 }
 
-(process.argv[2] === "failover" ? testFailover() : process.argv[2] === "project" ? testPage(new Shop(), [...projectTests, ...figureTests, ...composeTests]) : testAll()).then(
+/* Each of these files deploys its own project and signs in, so it needs no earlier test. */
+const ON_BOTH_RUNTIMES: Tests<Shop> = [
+  ...wordTests,
+];
+
+function testProjects(runtime: Shop["runtime"]): Promise<number> {
+  const everyday = runtime === "native" && process.env.TEST_SHORT ? [] : [...projectTests, ...figureTests, ...composeTests];
+  return testPage(new Shop(runtime), [...everyday, ...ON_BOTH_RUNTIMES]);
+}
+
+const SUITES: Record<string, () => Promise<number>> = { failover: testFailover, project: () => testProjects("docker"), native: () => testProjects("native") };
+
+(SUITES[process.argv[2]] ?? testAll)().then(
   (failed) => process.exit(failed > 0 ? 1 : 0),
   (error: Error) => {
     console.log(error.stack);

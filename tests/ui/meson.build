@@ -6,8 +6,10 @@ if has_ui
     test('page', ui_tests, args: [meson.project_build_root(), 'browser'], suite: ['integration', 'root', 'tools'], timeout: 900, priority: 1,
         workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])
     if 'containerizer_docker' in plugin_targets and 'extension_projects' in plugin_targets
-        test('page_project', ui_tests, args: [meson.project_build_root(), 'project'], suite: ['integration', 'root', 'tools', 'docker'], timeout: 900, priority: 1,
-            workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])
+        foreach what : ['project', 'native']
+            test('page_' + what, ui_tests, args: [meson.project_build_root(), what], suite: ['integration', 'root', 'tools', 'docker'], timeout: 900, priority: 1,
+                workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])
+        endforeach
     endif
     if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         test('page_failover', ui_tests, args: [meson.project_build_root(), 'failover'], suite: ['integration', 'root', 'tools', 'zookeeper', 'asan'], timeout: 600, priority: 1,

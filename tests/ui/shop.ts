@@ -1,16 +1,18 @@
-/* A secure cluster with Docker and a gateway, and a Compose project for it. It needs the network of
- * with-dockerd, where its fixed ports are free. */
-import { execFile } from "node:child_process";
+/* A secure cluster with a gateway, and a Compose project for it. Its host has Docker, or only native containers.
+ * It needs the network of with-dockerd, where its fixed ports are free. */
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer, get } from "node:http";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { MUSTER } from "./cluster";
-import { ClosedCluster } from "./signin";
+import type { Page } from "playwright-core";
+import { MUSTER, until } from "./cluster";
+import { ClosedCluster, signIn } from "./signin";
 
 const NAME_SERVER_PORT = 5353;
 const RECEIVER_PORT = 9100;
+const REGISTRY = "127.0.0.1:5000";
 export const RECEIVER = `http://127.0.0.1:${RECEIVER_PORT}`;
 
 /* `web` serves its variable and its secret, and `db` its volume. */
@@ -45,7 +47,9 @@ export class Shop extends ClosedCluster {
   moreFlags: string[] = [];
   private readonly folder = join(this.dir, "shop");
 
-  constructor() {
+  private registry?: ReturnType<typeof spawn>;
+
+  constructor(readonly runtime: "docker" | "native" = "docker") {
     super();
     [this.folder, this.backups].forEach((path) => mkdirSync(path));
     writeFileSync(join(this.folder, "key.txt"), "sesame");
@@ -58,8 +62,35 @@ export class Shop extends ClosedCluster {
     }).bind(NAME_SERVER_PORT, "127.0.0.1");
   }
 
+  /* A native host knows no engine. A registry takes the place of Docker Hub, and gets the engine's image. */
+  private async serveImage(): Promise<void> {
+    const config = join(this.dir, "registry.yml");
+    writeFileSync(config, JSON.stringify({ version: "0.1", http: { addr: REGISTRY }, storage: { filesystem: { rootdirectory: join(this.dir, "registry") } } }));
+    this.registry = spawn("docker-registry", ["serve", config], { stdio: "ignore" });
+    await until("the registry answers", async () => (await fetch(`http://${REGISTRY}/v2/`)).ok);
+    for (const args of [["tag", "busybox"], ["push"]]) execFileSync("docker", [...args, `${REGISTRY}/busybox`]);
+  }
+
+  override async start(): Promise<void> {
+    if (this.runtime === "native" && this.registry === undefined) await this.serveImage();
+    await super.start();
+  }
+
+  override async end(): Promise<void> {
+    await super.end().finally(() => this.registry?.kill());
+  }
+
+  /* Open a path below /ui/ as admin, whoever was signed in. */
+  async open(page: Page, path: string): Promise<void> {
+    await page.context().clearCookies();
+    await page.goto(`${this.url}/ui/${path}`);
+    await signIn(page, "admin", this.password);
+    await page.getByRole("button", { name: /^Signed in as admin/ }).waitFor();
+  }
+
   protected override flags(): string[] {
-    const own = ["--containerizers=docker,mesos", `--docker_socket=${process.env.MUSTER_TEST_DOCKER_SOCKET}`, "--services", "--gateway", `--certificates_resolver=127.0.0.1:${NAME_SERVER_PORT}`];
+    const runtime = this.runtime === "native" ? ["--containerizers=native", `--docker_registry=${REGISTRY}`] : ["--containerizers=docker,mesos", `--docker_socket=${process.env.MUSTER_TEST_DOCKER_SOCKET}`];
+    const own = [...runtime, "--services", "--gateway", `--certificates_resolver=127.0.0.1:${NAME_SERVER_PORT}`];
     return [...super.flags().filter((flag) => !flag.startsWith("--containerizers")), ...own, ...this.moreFlags];
   }
 
