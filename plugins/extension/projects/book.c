@@ -260,7 +260,7 @@ record_late_failure(struct prj_book *b, struct prj_member *m, const struct prj_f
     struct prj_release *r = prj_book_numbered(b, b->last_number);
     const struct prj_change *c = change_in(r, f->id);
     if (f->failure == NULL || r == NULL || c == NULL || c->after_ms != m->config_ms ||
-        r->record == NULL || r->kind != PRJ_APPLY) {
+        r->record == NULL || (r->kind != PRJ_APPLY && r->kind != PRJ_VARIABLES)) {
         return false;
     }
     if (!r->is_undone && !f->is_in_subgroup && !is_removing(b)) {
@@ -270,7 +270,7 @@ record_late_failure(struct prj_book *b, struct prj_member *m, const struct prj_f
     r->outcome = PRJ_FAILED;
     mu_strings_release(&r->unready);
     mu_text_set(&r->reason, f->failure);
-    m->applied_ms = f->at_ms;
+    m->applied_ms = r->kind == PRJ_APPLY ? f->at_ms : m->applied_ms;
     return true;
 }
 
@@ -518,6 +518,23 @@ void prj_secret_changes_release(struct prj_secret_changes *all)
     MU_VEC_RELEASE(all);
 }
 
+void prj_spans_add(struct prj_spans *all, const struct prj_span *span)
+{
+    const struct prj_span copy = {mu_xstrdup(span->secret), mu_xstrdup(span->version),
+                                  mu_xstrdup(span->variable), span->start, span->len};
+    MU_VEC_PUSH(all, copy);
+}
+
+void prj_spans_release(struct prj_spans *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        free(all->v[i].secret);
+        free(all->v[i].version);
+        free(all->v[i].variable);
+    }
+    MU_VEC_RELEASE(all);
+}
+
 /* ---- the whole book ---- */
 
 void prj_book_drop_oldest(struct prj_book *b)
@@ -574,6 +591,7 @@ void prj_book_release(struct prj_book *b)
     MU_VEC_RELEASE(&b->releases);
     MU_VEC_RELEASE(&b->members);
     mu_pairs_release(&b->secrets);
+    prj_spans_release(&b->spans);
     prj_image_table_release(&b->images);
     free(b->intent.author);
     free(b->intent.commit);

@@ -16,7 +16,14 @@ enum {
     PRJ_ANNOUNCED_MS = 30000, /* from an announcement to the last of its requests */
 };
 
-enum prj_kind { PRJ_CHANGE, PRJ_APPLY, PRJ_EDIT, PRJ_RESTART, PRJ_ROLLBACK };
+enum prj_kind {
+    PRJ_CHANGE,
+    PRJ_APPLY,
+    PRJ_EDIT,
+    PRJ_RESTART,
+    PRJ_ROLLBACK,
+    PRJ_VARIABLES
+};
 enum prj_outcome {
     PRJ_UNKNOWN,
     PRJ_RUNNING,
@@ -65,12 +72,23 @@ struct prj_secret_changes {
     size_t count, cap;
 };
 
+/* The bytes of one version of a secret that a stored variable has filled. */
+struct prj_span {
+    char *secret, *version; /* NULL outside the book */
+    char *variable;         /* the name of its secret */
+    size_t start, len;
+};
+struct prj_spans {
+    struct prj_span *v;
+    size_t count, cap;
+};
+
 /* What a release record (releases/record.h) says about all its changes. */
 struct prj_label {
     struct mu_uuid id;
     enum prj_kind kind;
     char *author, *commit, *subject;
-    char *project;     /* of a rollback; NULL for an apply */
+    char *project;     /* NULL for an apply */
     uint32_t restores; /* a number of that project */
 };
 
@@ -132,6 +150,7 @@ struct prj_book {                        /* zeroed: empty */
     struct prj_intent intent;
     struct prj_preview preview;
     struct mu_pairs secrets; /* name -> the version that a Compose file has stored */
+    struct prj_spans spans;  /* see variables.h */
     struct prj_image_table images;
     int64_t since_ms; /* when the book was begun */
     int64_t seen_ms;  /* the newest version of any app */
@@ -228,5 +247,8 @@ void prj_secret_changes_add(struct prj_secret_changes *all,
 const struct prj_secret_change *
 prj_secret_change_get(const struct prj_secret_changes *all, const char *name);
 void prj_secret_changes_release(struct prj_secret_changes *all);
+
+void prj_spans_add(struct prj_spans *all, const struct prj_span *span);
+void prj_spans_release(struct prj_spans *all);
 
 #endif

@@ -1,6 +1,8 @@
 /* See codec_answers.h. */
 #include "codec_answers.h"
 
+#include <errno.h>
+
 #include <muster/time.h>
 
 #include "apps/app_borrows.h"
@@ -28,6 +30,7 @@
 #include "rights/walls.h"
 #include "rollback.h"
 #include "setting_owners.h"
+#include "variables.h"
 
 /* All clients wait while definitions are compared. Further changes get no details. */
 enum { COMPARISONS_MAX = 60 };
@@ -589,6 +592,28 @@ json_t *prj_project_answer(const struct prj *p,
     return o;
 }
 
+static void add_variable_value(void *list, const struct prj_variable *variable)
+{
+    static const char *const states[] = {[PRJ_VARIABLE_UNUSED] = "unused",
+                                         [PRJ_VARIABLE_DEPLOYED] = "deployed",
+                                         [PRJ_VARIABLE_NEEDS_UP] = "needs_up",
+                                         [PRJ_VARIABLE_DEPLOYING] = "deploying",
+                                         [PRJ_VARIABLE_PENDING] = "pending"};
+    json_array_append_new(list, json_pack("{s:s, s:s, s:b, s:o*}", "name", variable->name,
+                                          "state", states[variable->state], "deployable",
+                                          variable->is_deployable, "why",
+                                          optional_text(variable->why)));
+}
+
+json_t *prj_variables_answer(const struct prj *p,
+                             const struct prj_project *j,
+                             const struct plug_viewer *v)
+{
+    json_auto_t *list = json_array();
+    return prj_variables_each(p, j, v, add_variable_value, list) == 0 ? json_incref(list)
+                                                                      : NULL;
+}
+
 /* ---- actions ---- */
 
 /* What a client needs to ask the extension `folders` whether the files are back. */
@@ -617,7 +642,7 @@ static json_t *folders_value(const struct prj_app_step *s)
 static json_t *app_step_value(struct answering *a, const struct prj_app_step *s)
 {
     static const char *const verbs[] = {"stop",   "start",  "restart", "stop",
-                                        "update", "delete", "stop"};
+                                        "update", "delete", "stop",    "update"};
     const char *action = s->before != NULL ? verbs[s->verb] : "create";
     const struct mu_app *app = s->before != NULL ? s->before : s->after;
     if (s->verb == PRJ_VERB_STRIP && plug_only_owns_volumes(app)) {
@@ -629,7 +654,7 @@ static json_t *app_step_value(struct answering *a, const struct prj_app_step *s)
     if (app->holds_only) {
         json_object_set_new(step, "holder", json_true());
     }
-    if (s->verb == PRJ_VERB_RESTORE && s->before != NULL) {
+    if ((s->verb == PRJ_VERB_RESTORE || s->verb == PRJ_VERB_REPIN) && s->before != NULL) {
         add_app_differences(a, step, s->before, s->before->instances, s->after,
                             s->after->instances);
     }
@@ -707,6 +732,8 @@ json_t *prj_plan_answer(const struct prj_project *j,
 int prj_status_of_code(int code)
 {
     switch (code) {
+    case -EACCES:
+        return 403;
     case MU_E_NOT_FOUND:
         return 404;
     case MU_E_INVALID:

@@ -14,6 +14,10 @@ json_t *prj_project_answer(const struct prj *p,
                            const struct prj_project *j,
                            const struct plug_viewer *v,
                            bool with_releases);
+/* NULL: the leader cannot compare the values. */
+json_t *prj_variables_answer(const struct prj *p,
+                             const struct prj_project *j,
+                             const struct plug_viewer *v);
 /* `release` and `deployment` may be NULL. */
 json_t *prj_plan_answer(const struct prj_project *j,
                         const struct prj_plan *plan,

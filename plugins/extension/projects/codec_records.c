@@ -68,6 +68,7 @@ PLUG_SHAPE(PREVIEW, PREVIEW_FIELDS);
     F(RECORD, intent, INTENT)                                                            \
     F(RECORD, preview, PREVIEW)                                                          \
     F(MAP, secrets)                                                                      \
+    F(LIST, spans)                                                                       \
     F(MAP, dropped)                                                                      \
     F(RECORD_LIST, images, IMAGE_ROW)                                                    \
     F(MAP, pulled)                                                                       \
@@ -85,8 +86,8 @@ const struct plug_record_kind prj_record_kinds[] = {{"p", PLUG_FIELDS(BOOK)},
                                                     {"d", NULL},
                                                     {"m", NULL},
                                                     {0}};
-const char *const prj_kind_names[] = {"change",  "apply",    "edit",
-                                      "restart", "rollback", NULL};
+const char *const prj_kind_names[] = {"change",   "apply",     "edit", "restart",
+                                      "rollback", "variables", NULL};
 const char *const prj_outcome_names[] = {"unknown",     "running", "paused",
                                          "succeeded",   "failed",  "cancelled",
                                          "interrupted", "failed",  NULL};
@@ -265,6 +266,32 @@ static struct prj_preview decode_preview(const json_t *o)
     return preview;
 }
 
+static json_t *encode_spans(const struct prj_spans *all)
+{
+    json_t *list = all->count > 0 ? json_array() : NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct prj_span *s = &all->v[i];
+        json_array_append_new(
+            list, json_pack("{s:s, s:s, s:s, s:I, s:I}", "secret", s->secret, "version",
+                            s->version, "variable", s->variable, "start",
+                            (json_int_t)s->start, "length", (json_int_t)s->len));
+    }
+    return list;
+}
+
+static void decode_spans(const json_t *list, struct prj_spans *out)
+{
+    size_t i;
+    const json_t *o;
+    json_array_foreach (list, i, o) {
+        const struct prj_span span = {
+            mu_xstrdup(plug_text(o, "secret")), mu_xstrdup(plug_text(o, "version")),
+            mu_xstrdup(plug_text(o, "variable")), (size_t)plug_number(o, "start"),
+            (size_t)plug_number(o, "length")};
+        MU_VEC_PUSH(out, span);
+    }
+}
+
 static char *encode_book(const struct prj_book *b)
 {
     json_auto_t *o = json_object();
@@ -285,6 +312,7 @@ static char *encode_book(const struct prj_book *b)
     plug_set(o, BOOK.releases, releases);
     plug_set(o, BOOK.members, members);
     plug_set(o, BOOK.secrets, secrets);
+    plug_set(o, BOOK.spans, encode_spans(&b->spans));
     plug_set(o, BOOK.intent, encode_intent(&b->intent));
     plug_set(o, BOOK.preview, encode_preview(&b->preview));
     prj_put_number(o, BOOK.since, b->since_ms);
@@ -324,6 +352,7 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
         mu_pairs_add(&b->secrets, name,
                      json_is_string(item) ? json_string_value(item) : "");
     }
+    decode_spans(plug_get(o, BOOK.spans), &b->spans);
     prj_map_decode(plug_get(o, BOOK.pulled), &b->images.pulled);
     prj_image_rows_decode(plug_get(o, BOOK.images), &b->images);
     prj_map_decode(plug_get(o, BOOK.dropped), &b->dropped);

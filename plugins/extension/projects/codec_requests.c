@@ -145,16 +145,21 @@ on_show_project(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     struct prj *p = arg;
     struct plug_viewer v;
     bool with_releases = strcmp(req->query, "releases=true") == 0;
-    if (!with_releases && req->query[0] != '\0' &&
+    bool with_variables = strcmp(req->query, "variables=true") == 0;
+    if (!with_releases && !with_variables && req->query[0] != '\0' &&
         strcmp(req->query, "releases=false") != 0) {
         plug_refuse(p->host, x, 400,
-                    "The only parameter of this route is releases=true.");
+                    "This route takes either releases=true or variables=true.");
         return;
     }
     plug_viewer_init(&v, p->host, p->from.core, req);
     struct prj_project *j = open_project(p, x, &v, req->params[0], false);
     if (j != NULL && prj_project_exists(j)) {
-        answer_when_stored(p, x, j->version, prj_project_answer(p, j, &v, with_releases));
+        json_t *project = prj_project_answer(p, j, &v, with_releases);
+        if (with_variables) {
+            json_object_set_new(project, "variables", prj_variables_answer(p, j, &v));
+        }
+        answer_when_stored(p, x, j->version, project);
     } else if (j != NULL) {
         refuse_missing(p, x, j->id);
     }
@@ -192,7 +197,7 @@ static bool read_allowed_guards(const json_t *list, uint32_t *allowed)
     return json_is_array(list);
 }
 
-static bool read_volume_names(const json_t *list, struct mu_strings *out)
+static bool read_order_names(const json_t *list, struct mu_strings *out)
 {
     size_t i;
     const json_t *item;
@@ -230,6 +235,38 @@ static bool read_stop_timeout(const json_t *value, struct prj_order *out)
             plug_stop_timeout_set(&out->timeout, (uint64_t)json_integer_value(value)));
 }
 
+/* `services`, `volumes` and `variables`, which each suit only some actions. */
+static int read_selection(const json_t *body, struct prj_order *out, struct mu_error *err)
+{
+    const json_t *services = json_object_get(body, "services"),
+                 *volumes = json_object_get(body, "volumes"),
+                 *variables = json_object_get(body, "variables");
+    bool takes_all = out->action == PRJ_DO_DELETE || out->action == PRJ_DO_ROLLBACK ||
+                     out->action == PRJ_DO_VARIABLES;
+    if (services != NULL &&
+        (takes_all || !read_ids(services, &out->services) ||
+         (out->services.count == 0 && out->action != PRJ_DO_REMOVE))) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'services' must list ids such as /shop/web. 'delete', "
+                       "'rollback' and 'variables' always take the whole project.");
+    }
+    if (volumes != NULL &&
+        (out->action != PRJ_DO_REMOVE || !read_order_names(volumes, &out->volumes))) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "'volumes' must list the names of the volumes that 'remove' may delete.");
+    }
+    if (variables != NULL &&
+        (out->action != PRJ_DO_VARIABLES ||
+         !read_order_names(variables, &out->variables) || out->variables.count == 0)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'variables' must list the names that the action 'variables' "
+                       "deploys. Leave it out to deploy all.");
+    }
+    out->has_services = services != NULL;
+    return 0;
+}
+
 /* A misspelt dryRun must not remove a project, so each unknown member is refused. */
 static int read_order(const struct mu_http_request *req,
                       struct prj_order *out,
@@ -237,12 +274,11 @@ static int read_order(const struct mu_http_request *req,
                       struct mu_error *err)
 {
     static const char *const actions[PRJ_ACTION_COUNT] = {
-        "stop", "start", "restart", "down", "delete", "rollback", "remove"};
+        "stop", "start", "restart", "down", "delete", "rollback", "remove", "variables"};
     json_error_t fault;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, &fault);
-    json_t *services = NULL, *volumes = NULL, *allow = NULL, *replicas = NULL,
-           *timeout = NULL;
+    json_t *selection = NULL, *allow = NULL, *replicas = NULL, *timeout = NULL;
     const char *action = "";
     json_int_t release = 0;
     int is_dry = 0, forces = 0, keeps_images = 0, keeps_dependents = 0;
@@ -251,18 +287,20 @@ static int read_order(const struct mu_http_request *req,
                        "This route has no parameters. Put them into the body.");
     }
     if (body == NULL ||
-        json_unpack_ex(body, &fault, JSON_STRICT,
-                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o, s?o, s?o}",
-                       "action", &action, "services", &services, "release", &release,
-                       "expect", out_expected, "dryRun", &is_dry, "force", &forces,
-                       "keepImages", &keeps_images, "keepDependents", &keeps_dependents,
-                       "volumes", &volumes, "allow", &allow, "replicas", &replicas,
-                       "stopTimeout", &timeout) < 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "The body needs 'action', and may have 'services', 'release', "
-                       "'volumes', 'expect', 'keepImages', 'keepDependents', 'dryRun', "
-                       "'replicas', 'stopTimeout', 'allow' and 'force': %.100s",
-                       fault.text);
+        json_unpack_ex(
+            body, &fault, JSON_STRICT,
+            "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?b, s?o, s?o, s?o, s?o, s?o}", "action",
+            &action, "services", &selection, "release", &release, "expect", out_expected,
+            "dryRun", &is_dry, "force", &forces, "keepImages", &keeps_images,
+            "keepDependents", &keeps_dependents, "volumes", &selection, "variables",
+            &selection, "allow", &allow, "replicas", &replicas, "stopTimeout",
+            &timeout) < 0) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "The body needs 'action', and may have 'services', 'release', "
+            "'volumes', 'expect', 'keepImages', 'keepDependents', 'dryRun', "
+            "'replicas', 'variables', 'stopTimeout', 'allow' and 'force': %.100s",
+            fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
         out->action++;
@@ -270,26 +308,16 @@ static int read_order(const struct mu_http_request *req,
     if (out->action == PRJ_ACTION_COUNT) {
         return mu_fail(
             err, MU_E_INVALID,
-            "'action' must be stop, start, restart, down, remove, delete or rollback.");
+            "'action' must be stop, start, restart, down, remove, delete, rollback "
+            "or variables.");
     }
-    if (services != NULL &&
-        (out->action == PRJ_DO_DELETE || out->action == PRJ_DO_ROLLBACK ||
-         !read_ids(services, &out->services) ||
-         (out->services.count == 0 && out->action != PRJ_DO_REMOVE))) {
-        return mu_fail(err, MU_E_INVALID,
-                       "'services' must list ids such as /shop/web. 'delete' and "
-                       "'rollback' always take the whole project.");
+    if (read_selection(body, out, err) < 0) {
+        return MU_E_INVALID;
     }
     if (json_object_get(body, "release") != NULL &&
         (out->action != PRJ_DO_ROLLBACK || release < 1 || release > UINT32_MAX)) {
         return mu_fail(err, MU_E_INVALID,
                        "'release' must be the number of the release to roll back to.");
-    }
-    if (volumes != NULL &&
-        (out->action != PRJ_DO_REMOVE || !read_volume_names(volumes, &out->volumes))) {
-        return mu_fail(
-            err, MU_E_INVALID,
-            "'volumes' must list the names of the volumes that 'remove' may delete.");
     }
     if (!read_replicas(replicas, out)) {
         return mu_fail(err, MU_E_INVALID,
@@ -304,7 +332,6 @@ static int read_order(const struct mu_http_request *req,
         return mu_fail(err, MU_E_INVALID, "'%s' is only for a restart.",
                        keeps_images ? "keepImages" : "keepDependents");
     }
-    out->has_services = services != NULL;
     out->keeps_images = keeps_images;
     out->keeps_dependents = keeps_dependents;
     out->release = (uint32_t)release;
@@ -347,6 +374,7 @@ static void on_project_action(void *arg,
     }
     mu_strings_release(&order.services);
     mu_strings_release(&order.volumes);
+    mu_strings_release(&order.variables);
     MU_VEC_RELEASE(&order.replicas);
 }
 

@@ -5,20 +5,12 @@
 #include "codec_records.h"
 #include "kit/texts.h"
 
-void prj_each_variable_use(void *instance,
-                           const char *group,
-                           plug_variable_use_cb cb,
-                           void *arg)
+void prj_each_variable_in(const struct prj_project *j, plug_variable_use_cb cb, void *arg)
 {
-    struct prj *p = instance;
-    struct prj_project *j = mu_omap_get(&p->projects, group);
-    if (j == NULL || prj_records_read(p, j) != 0) {
-        return;
-    }
     for (size_t i = 0; i < j->book.members.count; i++) {
         const struct prj_member *m = &j->book.members.v[i];
         mu_auto_free char *project = prj_innermost_project(m->id);
-        if (m->origin == NULL || !plug_same_text(project, group)) {
+        if (m->origin == NULL || !plug_same_text(project, j->id)) {
             continue;
         }
         struct mu_strings names = {0};
@@ -30,5 +22,17 @@ void prj_each_variable_use(void *instance,
             cb(arg, m->id, colon != NULL ? colon + 1 : names.v[k]);
         }
         mu_strings_release(&names);
+    }
+}
+
+void prj_each_variable_use(void *instance,
+                           const char *group,
+                           plug_variable_use_cb cb,
+                           void *arg)
+{
+    struct prj *p = instance;
+    struct prj_project *j = mu_omap_get(&p->projects, group);
+    if (j != NULL && prj_records_read(p, j) == 0) {
+        prj_each_variable_in(j, cb, arg);
     }
 }

@@ -1,6 +1,6 @@
 projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c', 'codec_fields.c', 'codec_maintenance.c',
     'codec_records.c', 'codec_requests.c', 'codec_summaries.c', 'codec_variable_uses.c', 'notes.c', 'operation.c', 'plan.c',
-    'project.c', 'recorder.c', 'removal.c', 'rollback.c', 'selection.c', 'setting_owners.c', 'survey.c',
+    'project.c', 'recorder.c', 'removal.c', 'rollback.c', 'selection.c', 'setting_owners.c', 'survey.c', 'variables.c',
     'images/codec_table.c',
     'images/table.c',
     'images/users.c',

@@ -1,7 +1,7 @@
 /* See operation.h. Both dry runs pass before anything is stored. The marks are stored
  * before the commands, so that the next leader knows what was meant. The jobs change
- * before the apps, whose releases may run them. A rollback becomes a release record
- * instead. */
+ * before the apps, whose releases may run them. A rollback and a deploy of variables
+ * become a release record instead. */
 #include "operation.h"
 
 #include <muster/notices.h>
@@ -23,6 +23,7 @@
 #include "rights/walls.h"
 #include "rollback.h"
 #include "selection.h"
+#include "variables.h"
 
 #define BUSY_TEXT "Another command is changing the project. Try again in a moment."
 
@@ -30,6 +31,7 @@ enum stage {
     PLANNED,
     TRYING_APPS,
     TRYING_JOBS,
+    STAGING,
     MARKING,
     CHANGING_JOBS,
     CHANGING_APPS,
@@ -41,7 +43,8 @@ enum stage {
 static const struct mu_sm_state stage_rows[] = {
     [PLANNED] = {"planned", MU_SM_INITIAL, MU_SM_TO(TRYING_APPS)},
     [TRYING_APPS] = {"trying apps", 0, MU_SM_TO(TRYING_JOBS)},
-    [TRYING_JOBS] = {"trying jobs", 0, MU_SM_TO(MARKING) | MU_SM_TO(RELEASING)},
+    [TRYING_JOBS] = {"trying jobs", 0, MU_SM_TO(STAGING)},
+    [STAGING] = {"staging", 0, MU_SM_TO(MARKING) | MU_SM_TO(RELEASING)},
     [MARKING] = {"marking", 0, MU_SM_TO(CHANGING_JOBS)},
     [CHANGING_JOBS] = {"changing jobs", 0, MU_SM_TO(CHANGING_APPS)},
     [CHANGING_APPS] = {"changing apps", 0, MU_SM_TO(STOPPING_RUNS)},
@@ -60,9 +63,10 @@ struct prj_operation {
     enum stage stage;
     size_t awaited;                     /* commands without an answer */
     uint64_t planned_at, marks_version; /* versions of struct prj */
+    size_t staged_count;                /* of the plan's values */
     bool replaces;                      /* the running deployments */
     bool has_changed_jobs;
-    char *release; /* the id of a rollback's record */
+    char *release; /* the id of its release record */
     char *deployment;
     int64_t version_ms;
     /* The refusal. `deployment` is then the one that is in the way, or NULL. */
@@ -98,6 +102,11 @@ static void refuse_for_code(struct prj_operation *o, int code, const char *text)
 static bool is_for_all(const struct prj_operation *o)
 {
     return !o->order.has_services || o->plan.selects_all;
+}
+
+static bool makes_release(const struct prj_operation *o)
+{
+    return o->order.action == PRJ_DO_ROLLBACK || o->order.action == PRJ_DO_VARIABLES;
 }
 
 static bool is_chosen(const struct prj_operation *o, const char *path)
@@ -183,7 +192,7 @@ static void submit_apps(struct prj_operation *o)
     if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
         cmd.accepted_hazards |= plug_guards_hazards(PLUG_GUARD_DATA_LOSS);
     }
-    cmd.is_rollback = o->order.action == PRJ_DO_ROLLBACK; /* as its release will be */
+    cmd.is_rollback = makes_release(o); /* as its release will be */
     cmd.keeps_dependents = o->order.keeps_dependents;
     /* The command may also name apps whose deployment it only finishes. */
     struct mu_pairs graces = {0};
@@ -448,9 +457,49 @@ static void record_success(struct prj_operation *o)
     mu_notice_tell(o->p->host, &notice);
 }
 
-/* ---- rollbacks ---- */
+/* ---- releases ---- */
 
-static void on_rollback_begun(void *arg, struct rel_response *response)
+static void stage_next_value(struct prj_operation *o);
+
+static void on_value_staged(void *arg, struct rel_response *response)
+{
+    struct prj_operation *o = arg;
+    o->awaited--;
+    json_auto_t *body = rel_response_json(response);
+    const char *version = json_string_value(json_object_get(body, "staged"));
+    if (response->status != 200) {
+        mu_auto_free char *text = rel_response_message(response);
+        refuse_operation(o, response->status, text);
+    } else if (version != NULL) {
+        prj_plan_take_staged(&o->plan, o->staged_count, version);
+    } else if (!o->order.is_dry) {
+        /* Another release has just deployed the same value. */
+        o->is_busy = true;
+        refuse_operation(o, 409, BUSY_TEXT);
+    }
+    o->staged_count++;
+    stage_next_value(o);
+    advance(o);
+}
+
+/* The route of the secrets checks the permission, and writes the audit log. */
+static void stage_next_value(struct prj_operation *o)
+{
+    if (o->status != 0 || o->staged_count == o->plan.values.count) {
+        return;
+    }
+    const struct mu_http_request *req = o->p->host->http_request_of(o->x);
+    const struct mu_buf *bytes = &o->plan.values.v[o->staged_count].bytes;
+    mu_auto_free char *target = mu_xasprintf("/muster/secrets/%s?roll=false&%s=true",
+                                             o->plan.secrets.v[o->staged_count].name,
+                                             o->order.is_dry ? "dryRun" : "stage");
+    const struct rel_subrequest request = {
+        "PUT", target, req->principal, req->peer, {mu_buf_str(bytes), bytes->len}};
+    o->awaited++;
+    rel_subrequest_send(o->p, &request, on_value_staged, o);
+}
+
+static void on_own_release_begun(void *arg, struct rel_response *response)
 {
     struct prj_operation *o = arg;
     o->awaited--;
@@ -460,17 +509,19 @@ static void on_rollback_begun(void *arg, struct rel_response *response)
         o->is_busy = o->deployment != NULL;
         /* A client would repeat a 503, and then go back by two releases. */
         refuse_operation(o, response->status == 503 ? 504 : response->status, text);
-    } else if (o->j != NULL) {
+    } else if (o->j != NULL && o->order.action == PRJ_DO_ROLLBACK) {
         record_success(o);
     }
     advance(o);
 }
 
-static void submit_rollback(struct prj_operation *o)
+static void submit_own_release(struct prj_operation *o)
 {
     const struct mu_http_request *req = o->p->host->http_request_of(o->x);
-    struct rel_record *r =
-        rel_record_create(o->p, PRJ_ROLLBACK, req->principal, req->peer);
+    enum prj_kind kind =
+        o->order.action == PRJ_DO_ROLLBACK ? PRJ_ROLLBACK : PRJ_VARIABLES;
+    struct rel_record *r = rel_record_create(o->p, kind, req->principal, req->peer);
+    r->progress.plans_no_app_change = o->plan.apps.count == 0;
     r->forces = o->order.forces;
     r->allowed = o->order.allowed;
     rel_restoration_fill(r, o->j, &o->plan, o->replaces);
@@ -486,7 +537,11 @@ static void submit_rollback(struct prj_operation *o)
     }
     o->release = mu_xstrdup(r->label.id.s);
     o->awaited++;
-    rel_runner_start(r, on_rollback_begun, o);
+    rel_runner_start(r, on_own_release_begun, o);
+    for (size_t i = 0; i < o->plan.values.count; i++) {
+        prj_spans_record(o->p, o->plan.secrets.v[i].name, o->plan.secrets.v[i].after,
+                         &o->plan.values.v[i].spans);
+    }
 }
 
 /* ---- the order of the stages ---- */
@@ -522,6 +577,7 @@ static void end_operation(struct prj_operation *o)
     prj_plan_release(&o->plan);
     mu_strings_release(&o->order.services);
     mu_strings_release(&o->order.volumes);
+    mu_strings_release(&o->order.variables);
     MU_VEC_RELEASE(&o->order.replicas);
     free(o->release);
     free(o->deployment);
@@ -541,6 +597,9 @@ static void enter_stage(struct prj_operation *o)
     case CHANGING_JOBS:
         submit_jobs(o);
         break;
+    case STAGING:
+        stage_next_value(o);
+        break;
     case MARKING:
         store_marks(o);
         break;
@@ -551,7 +610,7 @@ static void enter_stage(struct prj_operation *o)
         }
         break;
     case RELEASING:
-        submit_rollback(o);
+        submit_own_release(o);
         break;
     case PLANNED:
     case STAGE_COUNT:
@@ -564,14 +623,13 @@ static void advance(struct prj_operation *o)
     const struct plug_records *store = &o->p->records;
     while (o->awaited == 0) {
         if (o->status != 0 || mu_sm_is_final(&stages, o->stage) ||
-            (o->order.is_dry && o->stage == TRYING_JOBS)) {
+            (o->order.is_dry && o->stage == STAGING)) {
             end_operation(o);
             return;
         }
         if (store->saved_version >= o->marks_version) {
-            bool releases = o->stage == TRYING_JOBS &&
-                            o->order.action == PRJ_DO_ROLLBACK &&
-                            prj_plan_changes(&o->plan);
+            bool releases =
+                o->stage == STAGING && makes_release(o) && prj_plan_changes(&o->plan);
             o->stage = mu_sm_move(&stages, o->stage, releases ? RELEASING : o->stage + 1);
             enter_stage(o);
         } else if (store->failure.code != 0) {
@@ -625,6 +683,9 @@ static void check_members(struct prj_operation *o)
     /* The rest of the last removal would go on with this user's permissions. */
     o->is_busy |= o->order.action == PRJ_DO_REMOVE && j->book.chore == PRJ_REMOVE_PART &&
                   !plug_guards_are_forced(o->order.allowed) && !o->order.is_dry;
+    /* A release ends the chore, and variables must change nothing else. */
+    o->is_busy |= o->order.action == PRJ_DO_VARIABLES && j->book.chore != PRJ_NO_CHORE &&
+                  !o->order.is_dry;
     for (size_t i = 0; !o->order.is_dry && i < j->book.members.count;
          i += 1 + j->book.members.count / ASKED_MAX) {
         o->is_busy = o->is_busy || prj_is_being_applied(o->p, j->book.members.v[i].id);
@@ -638,7 +699,8 @@ static void check_members(struct prj_operation *o)
  * other services, and the release of other projects, must not end unasked. */
 static bool replaces_deployments(const struct prj_operation *o)
 {
-    bool does = o->order.action != PRJ_DO_START && o->order.action != PRJ_DO_RESTART,
+    bool does = o->order.action != PRJ_DO_START && o->order.action != PRJ_DO_RESTART &&
+                o->order.action != PRJ_DO_VARIABLES,
          has_any = false;
     for (size_t i = 0; i < o->j->survey.deployments.count; i++) {
         const struct prj_deployment *d = &o->j->survey.deployments.v[i];
@@ -655,6 +717,9 @@ static int plan_action(struct prj_operation *o, struct mu_error *err)
 {
     if (o->order.action == PRJ_DO_ROLLBACK) {
         return prj_plan_rollback(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
+    }
+    if (o->order.action == PRJ_DO_VARIABLES) {
+        return prj_plan_variables(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
     }
     if (o->order.action == PRJ_DO_DELETE) {
         return prj_plan_removal(o->p, o->j, &o->viewer,
@@ -701,11 +766,12 @@ void prj_operation_begin(struct prj *p,
     struct prj_operation *o = MU_NEW(struct prj_operation);
     *o = (struct prj_operation){
         .p = p, .j = j, .x = x, .order = *order, .planned_at = p->version};
-    o->order.services = o->order.volumes = (struct mu_strings){0};
+    o->order.services = o->order.volumes = o->order.variables = (struct mu_strings){0};
     o->order.replicas = (typeof(order->replicas)){0};
     for (size_t i = 0; i < order->replicas.count; i++) {
         MU_VEC_PUSH(&o->order.replicas, order->replicas.v[i]);
     }
+    mu_strings_copy(&o->order.variables, &order->variables);
     mu_strings_copy(&o->order.volumes, &order->volumes);
     mu_strings_copy(&o->order.services, &order->services);
     plug_viewer_init(&o->viewer, p->host, p->from.core, p->host->http_request_of(x));

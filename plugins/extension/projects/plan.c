@@ -103,8 +103,26 @@ const struct prj_app_step *prj_plan_step_of(const struct prj_plan *plan, const c
     return NULL;
 }
 
+void prj_value_wipe(struct mu_buf *bytes)
+{
+    if (bytes->len > 0) {
+        explicit_bzero(bytes->data, bytes->len);
+    }
+    mu_buf_release(bytes);
+}
+
+void prj_value_release(struct prj_value *value)
+{
+    prj_value_wipe(&value->bytes);
+    prj_spans_release(&value->spans);
+}
+
 void prj_plan_release(struct prj_plan *plan)
 {
+    for (size_t i = 0; i < plan->values.count; i++) {
+        prj_value_release(&plan->values.v[i]);
+    }
+    MU_VEC_RELEASE(&plan->values);
     for (size_t i = 0; i < plan->apps.count; i++) {
         mu_app_unref(plan->apps.v[i].before);
         mu_app_unref(plan->apps.v[i].after);

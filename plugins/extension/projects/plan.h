@@ -14,14 +14,16 @@ enum prj_action {
     PRJ_DO_DELETE,
     PRJ_DO_ROLLBACK,
     PRJ_DO_REMOVE,
+    PRJ_DO_VARIABLES,
     PRJ_ACTION_COUNT
 };
 
 struct prj_order {
     enum prj_action action;
     struct mu_strings services;
-    bool has_services;         /* false: the order is for the whole project */
-    struct mu_strings volumes; /* the names of those that `remove` may delete */
+    bool has_services;           /* false: the order is for the whole project */
+    struct mu_strings volumes;   /* the names of those that `remove` may delete */
+    struct mu_strings variables; /* to deploy; empty: all */
     /* Empty, or for each of `services` the count that a later `start` gives it. */
     MU_VEC(uint32_t) replicas;
     uint32_t release; /* to go back to; 0: the default */
@@ -40,6 +42,7 @@ enum prj_verb {
     PRJ_VERB_RESTORE,
     PRJ_VERB_DELETE, /* of a job: by the chore */
     PRJ_VERB_STRIP,  /* it stays only as the owner of some of its volumes */
+    PRJ_VERB_REPIN,  /* it only gets new values of its secrets */
 };
 
 struct prj_app_step {
@@ -59,10 +62,17 @@ struct prj_kept {
     char *name, *text;
 };
 
+/* A new value of a secret. It must reach no response, log or record. */
+struct prj_value {
+    struct mu_buf bytes;
+    struct prj_spans spans;
+};
+
 struct prj_plan { /* zeroed: empty */
     MU_VEC(struct prj_app_step) apps;
     MU_VEC(struct prj_job_step) jobs;
-    struct prj_secret_changes secrets; /* that a rollback makes current */
+    struct prj_secret_changes secrets; /* that its release makes current */
+    MU_VEC(struct prj_value) values;   /* empty, or one for each of `secrets` */
     struct mu_pairs origins;           /* that it restores: id -> text, or "" */
     struct mu_strings ahead;           /* the apps that it leaves alone for their data */
     struct mu_pairs removed;           /* "secret", "volume" or "image" -> its name */
@@ -97,6 +107,9 @@ int prj_plan_check_subgroups(const struct prj_project *j,
                              const struct prj_plan *plan,
                              struct mu_error *err);
 void prj_plan_release(struct prj_plan *plan);
+void prj_value_release(struct prj_value *value);
+/* Overwrite the bytes, and release them. */
+void prj_value_wipe(struct mu_buf *bytes);
 
 /* These add a step. Its `after` is a copy of `model`, which may be NULL. */
 struct prj_app_step *prj_plan_app(struct prj_plan *plan,

@@ -24,7 +24,7 @@ static void list_projects_of(const struct rel_record *r, struct mu_strings *out)
         }
         mu_strings_release(&around);
     }
-    /* A rollback may restore only a secret. */
+    /* The release may change only a secret. */
     if (r->label.project != NULL) {
         mu_strings_add(out, r->label.project);
     }
@@ -129,7 +129,7 @@ static struct prj_release *find_release_of(const struct rel_record *r,
 static bool is_own_compose_release(const struct rel_record *r,
                                    const struct prj_project *j)
 {
-    if (r->label.kind != PRJ_ROLLBACK) {
+    if (r->label.project == NULL) {
         mu_auto_free char *project =
             r->changes.origins.count > 0
                 ? prj_innermost_project(r->changes.origins.v[0].key)

@@ -13,6 +13,7 @@
 #include "definitions/jobs/codec_job.h"
 #include "definitions/json/codec_value.h"
 #include "kit/codec_routes.h"
+#include "plan.h"
 
 enum {
     RELEASE_SECRETS_MAX = 1000,
@@ -301,10 +302,8 @@ void rel_request_release(struct rel_request *r)
 {
     for (size_t i = 0; i < r->secrets.count; i++) {
         struct rel_secret_value *secret = &r->secrets.v[i];
-        if (secret->bytes.len > 0) {
-            explicit_bzero(secret->bytes.data, secret->bytes.len);
-        }
-        mu_buf_release(&secret->bytes);
+        prj_value_wipe(&secret->bytes);
+        prj_spans_release(&secret->spans);
         json_decref(secret->parts);
         free(secret->name);
     }

@@ -12,6 +12,7 @@ struct rel_secret_value {
     char *name;
     struct mu_buf bytes;
     json_t *parts; /* see codec_secret_parts.h; NULL: the request has the bytes */
+    struct prj_spans spans; /* of the parts that are secrets */
 };
 
 struct rel_request { /* zeroed: empty */

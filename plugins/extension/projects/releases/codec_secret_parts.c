@@ -11,9 +11,10 @@ enum { JOINED_PARTS_MAX = 2000, JOINED_BYTES_MAX = 4 * 1024 * 1024 };
 static int append_secret_part(const struct prj *p,
                               const struct plug_viewer *sender,
                               const json_t *part,
-                              struct mu_buf *out,
+                              struct rel_secret_value *secret,
                               struct mu_error *err)
 {
+    struct mu_buf *out = &secret->bytes;
     if (json_is_string(part)) {
         (void)mu_buf_append(out, json_string_value(part), json_string_length(part));
         return 0;
@@ -30,10 +31,14 @@ static int append_secret_part(const struct prj *p,
         (void)mu_fail(err, MU_E_INVALID, "You may not use the secret '%s'.", name.s);
         return 403;
     }
+    size_t start = out->len;
     int rc = plug_secret_open(p->host, p->from.core, name.s, out, err);
     if (rc < 0) {
         return rc == MU_E_UNAVAILABLE ? 503 : 422;
     }
+    prj_spans_add(
+        &secret->spans,
+        &(struct prj_span){.variable = name.s, .start = start, .len = out->len - start});
     return 0;
 }
 
@@ -50,7 +55,7 @@ int rel_secret_parts_join(const struct prj *p,
         for (size_t k = 0; k < json_array_size(secret->parts); k++) {
             size_t before = secret->bytes.len;
             int status = append_secret_part(p, &sender, json_array_get(secret->parts, k),
-                                            &secret->bytes, err);
+                                            secret, err);
             if (status != 0) {
                 return status;
             }

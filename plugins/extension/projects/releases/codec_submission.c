@@ -17,6 +17,7 @@
 #include "releases/codec_responses.h"
 #include "releases/codec_secret_parts.h"
 #include "releases/runner.h"
+#include "variables.h"
 
 enum submission_stage { PLANNING_SECRETS, PLANNING_APPS, PLANNING_JOBS, STAGING_SECRETS };
 
@@ -589,6 +590,17 @@ static bool complete_record(struct submission *s, struct rel_record *r)
     return record_secrets(s, &r->changes) && record_jobs(s, r);
 }
 
+/* A value that stays the same may have got another source. */
+static void record_secret_spans(const struct submission *s)
+{
+    for (size_t i = 0; i < s->request.secrets.count; i++) {
+        const struct planned_secret *secret = &s->secrets[i];
+        prj_spans_record(s->p, s->request.secrets.v[i].name,
+                         secret->changes ? secret->staged : secret->current,
+                         &s->request.secrets.v[i].spans);
+    }
+}
+
 static void submit_record(struct submission *s)
 {
     struct rel_record *r = create_record_of_apps(s);
@@ -599,11 +611,13 @@ static void submit_record(struct submission *s)
     } else if (is_complete && changes_anything(s)) {
         s->release = r->label.id;
         rel_runner_start(r, on_release_begun, s);
+        record_secret_spans(s);
         return;
     } else if (is_complete) {
         /* The files are still the source of these definitions, and may have moved. */
         rel_runner_spare(s->p, &r->changes.ids);
         rel_booking_commit(r);
+        record_secret_spans(s);
     }
     rel_record_destroy(r);
     end_submission(s);

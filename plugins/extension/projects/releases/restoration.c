@@ -3,13 +3,27 @@
 
 #include "apps/app_secrets.h"
 
+/* The release whose files the project runs afterwards, or NULL. */
+static const struct prj_release *find_source(const struct prj_book *b,
+                                             const struct prj_plan *plan)
+{
+    if (plan->restores != 0) {
+        return prj_book_numbered(b, plan->restores);
+    }
+    const struct prj_release *r = prj_book_numbered(b, b->last_number);
+    while (r != NULL && (r->is_undone || r->kind == PRJ_RESTART)) {
+        r = prj_book_numbered(b, r->number - 1);
+    }
+    return r;
+}
+
 void rel_restoration_fill(struct rel_record *r,
                           const struct prj_project *j,
                           const struct prj_plan *plan,
                           bool replaces)
 {
     struct rel_changes *c = &r->changes;
-    const struct prj_release *target = prj_book_numbered(&j->book, plan->restores);
+    const struct prj_release *target = find_source(&j->book, plan);
     r->label.project = mu_xstrdup(j->id);
     r->label.restores = plan->restores;
     r->label.commit = mu_xstrdup(target != NULL ? target->commit : NULL);

@@ -1,5 +1,5 @@
-/* Turns the plan of a rollback into a release record. The CLI, the web UI and the
- * leader's own rollback all take this way. Loop thread. */
+/* Turns the plan of a rollback, or of new variables, into a release record. The CLI, the
+ * web UI and the leader's own rollback all take this way. Loop thread. */
 #ifndef REL_RESTORATION_H
 #define REL_RESTORATION_H
 

@@ -217,7 +217,7 @@ static void change_release_apps(struct rel_record *r)
         cmd.deployment_id = r->label.id.s;
         cmd.keeps_guards = !r->forces;
         cmd.accepted_hazards = plug_guards_hazards(r->allowed);
-        cmd.is_rollback = true;
+        cmd.is_rollback = true; /* new variables run no migration either */
         submit_to_apps(r, cmd);
     } else {
         rel_response_of_command(&r->progress.response, NULL,
@@ -466,7 +466,7 @@ void rel_runner_start(struct rel_record *r, rel_response_cb cb, void *arg)
     r->progress.respond = cb;
     r->progress.respond_arg = arg;
     rel_runner_spare(p, &r->changes.ids);
-    if (r->label.project != NULL) {
+    if (r->label.kind == PRJ_ROLLBACK && r->label.project != NULL) {
         rel_runner_spare_project(p, prj_project_get(p, r->label.project));
     }
     rel_booking_begin(r);

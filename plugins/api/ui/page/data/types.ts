@@ -1737,7 +1737,7 @@ export interface Step {
 export interface ProjectRelease {
   number: number; // Release number.
   at: string; // When the release started.
-  kind: "apply" | "edit" | "restart" | "rollback" | "change"; // What caused the release. `change` if unknown.
+  kind: "apply" | "edit" | "restart" | "rollback" | "variables" | "change"; // What caused the release. `change` if unknown.
   author?: string; // User or token that made the change.
   commit?: string; // Git commit of the release.
   subject?: string; // Subject of that commit.
@@ -1851,12 +1851,21 @@ export interface ProjectPage {
   }[]; // The project's secrets.
   images: string[]; // The project's stored images.
   releases?: ProjectRelease[]; // Releases, newest first.
+  variables?: StoredVariable[]; // Only with `variables=true`, and if the leader can decrypt the values.
   rollback?: number; // Number of the release that a rollback restores by default.
 }
 
+export interface StoredVariable {
+  name: string; // Variable name.
+  state: "unused" | "deployed" | "deploying" | "pending" | "needs_up"; // `pending`: a service or job has another value, which the action `variables` would replace. `needs_up`: only a deploy of the files would.
+  deployable: boolean; // Whether the action `variables` can give a new value to a service or job.
+  why?: string; // Which services get the value only from a deploy of the files, and why.
+}
+
 export interface ProjectOrder {
-  action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback"; // The action to perform.
-  services?: string[]; // Limit the action to these services, such as `/shop/web`. Not for `delete` and `rollback`.
+  action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback" | "variables"; // The action to perform. `variables` deploys stored variables.
+  services?: string[]; // Limit the action to these services, such as `/shop/web`. Not for `delete`, `rollback` and `variables`.
+  variables?: string[]; // The names that the action `variables` deploys; by default all.
   volumes?: string[]; // The `path` of each volume that `remove` may delete; by default none.
   replicas?: Record<string, number>; // For `stop`: how many instances a later `start` gives each of `services`, if it has none now. A cron job has 1.
   release?: number; // Number of the release to roll back to.
@@ -1873,7 +1882,7 @@ export interface ProjectPlan {
   changed: boolean; // Whether the request changes anything.
   deploymentId?: string; // ID of the deployment, if one was started.
   version?: string; // Version timestamp of the deployment.
-  release?: string; // For a rollback that has begun: the ID for `/muster/releases/{id}`.
+  release?: string; // For a rollback or a deploy of variables that has begun: the ID for `/muster/releases/{id}`.
   restores?: number; // Number of the release that a rollback restores.
   newest?: number; // Number of the latest release.
   steps: Step[]; // The changes that the action makes.

@@ -17,6 +17,7 @@ const WORDS: Record<Order["action"], [verb: string, done: string, effect: string
   start: ["Start", "started", "Services start with their existing data and their previous number of instances."],
   restart: ["Restart", "restarted", "New instances replace the running ones gradually."],
   rollback: ["Roll back", "rolled back", "Services and jobs return to their definitions from that release. Data in volumes is not rolled back."],
+  variables: ["Deploy", "deployed", "Only stored variables change. Running services that use a new value are replaced, and jobs get it at their next run. You can roll this release back."],
   delete: ["Delete", "deleted", "This removes the project with its own volumes. To keep everything, stop it instead."],
 };
 
