@@ -31,8 +31,7 @@ static void set_alias_words(struct verb *v, const char *first, const char *secon
     }
 }
 
-/* The caller owns *out in any case. */
-static int read_deployed_project(struct verb *v, bool with_releases, json_t **out)
+int verb_read_project(struct verb *v, bool with_releases, json_t **out)
 {
     int status = cli_project_get(v->s, v->group, with_releases, out);
     if (status != CLI_DONE) {
@@ -57,7 +56,7 @@ run_on_project(struct verb *v,
 {
     const struct cli_arguments *args = &v->s->args;
     json_auto_t *project = NULL;
-    int status = read_deployed_project(v, true, &project);
+    int status = verb_read_project(v, true, &project);
     if (status != CLI_DONE) {
         return status;
     }
@@ -70,7 +69,7 @@ static int run_on_selection(struct verb *v, int (*run)(struct cli_session *s))
 {
     const char *id = v->group;
     json_auto_t *project = NULL;
-    int status = read_deployed_project(v, false, &project);
+    int status = verb_read_project(v, false, &project);
     if (status == CLI_DONE && v->wishes.service_count > 0) {
         status = verb_service_id(v, v->wishes.services[0], &id);
     }
@@ -102,7 +101,7 @@ int verb_why(struct verb *v)
 {
     if (cli_uses_compose_terms(v->s) && !v->s->wants_json) {
         json_auto_t *project = NULL;
-        int status = read_deployed_project(v, false, &project);
+        int status = verb_read_project(v, false, &project);
         return status != CLI_DONE ? status : verb_explain(v, project);
     }
     return v->wishes.service_count > 0 ? run_on_selection(v, explain_app_or_job)
@@ -138,7 +137,7 @@ parse_replicas(struct verb *v, const json_t *project, const char *word, json_t *
 int verb_scale(struct verb *v)
 {
     json_auto_t *project = NULL, *wanted = json_object();
-    int status = read_deployed_project(v, false, &project);
+    int status = verb_read_project(v, false, &project);
     for (size_t i = 0; status == CLI_DONE && i < v->s->args.words.count; i++) {
         status = parse_replicas(v, project, v->s->args.words.v[i], wanted);
     }

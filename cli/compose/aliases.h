@@ -5,6 +5,10 @@
 
 #include "cli/compose/project.h"
 
+/* Fail unless the project is deployed, and is the one that the user means. The caller
+ * owns *out in any case. */
+int verb_read_project(struct verb *v, bool with_releases, json_t **out);
+
 int verb_releases(struct verb *v);
 int verb_rollback(struct verb *v);
 int verb_why(struct verb *v);

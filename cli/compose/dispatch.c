@@ -83,7 +83,7 @@ static const struct verb_row {
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS | HAS_DRY_RUN},
     {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS | HAS_DRY_RUN},
     {"push", verb_push, NEEDS_FILE | TAKES_SERVICES | REPORTS | HAS_DRY_RUN},
-    {"variables", verb_variables, NEEDS_PROJECT | HAS_JSON},
+    {"variables", verb_variables, NEEDS_PROJECT | HAS_JSON | HAS_DRY_RUN},
     {"logout", verb_logout, NEEDS_PROJECT},
     {"cp", verb_copy, NEEDS_PROJECT | HAS_DRY_RUN},
     {"config", verb_config, NEEDS_FILE | TAKES_SERVICES | HAS_JSON | HAS_DRY_RUN},

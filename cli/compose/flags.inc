@@ -60,6 +60,8 @@ VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_VERBOSE, "verbose", 0, NULL, CLI_NOTHING,
           "Print app IDs, versions and generated fields. 'up' also prints its plan, the "
           "uploaded files and notes on the Compose file.")
+VERB_FLAG(VERB_DEPLOY, "deploy", 0, NULL, CLI_NOTHING,
+          "With 'set': also deploy the value.")
 VERB_FLAG(VERB_LIST_BACKUPS, "list", 0, NULL, CLI_NOTHING,
           "List the backups instead of creating one.")
 VERB_FLAG(VERB_ALLOW_FROM, "allow-from", 0, "ADDRESS", CLI_TEXT,

@@ -52,7 +52,8 @@ static int store_record(struct verb *v, const char *secret, const json_t *record
 {
     bool has_changed;
     mu_auto_free char *text = json_dumps(record, JSON_COMPACT | JSON_SORT_KEYS);
-    return cli_secret_store(v->s, secret, text, &has_changed);
+    return verb_has(v, CLI_DRY_RUN) ? CLI_DONE
+                                    : cli_secret_store(v->s, secret, text, &has_changed);
 }
 
 json_t *verb_import_paths(struct verb *v, const json_t *secrets, const char *name)

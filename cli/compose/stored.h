@@ -1,5 +1,5 @@
 /* `muster compose variables` and `logout`: the values that the cluster stores for a
- * project. Neither verb prints a value or restarts a service. */
+ * project. Neither verb prints a value. */
 #ifndef MU_CLI_COMPOSE_STORED_H
 #define MU_CLI_COMPOSE_STORED_H
 

@@ -11,6 +11,7 @@
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/projects/requests.h"
 #include "cli/translate/reading/imports.h"
 
 /* An agent's limit for a secret in an environment variable. */
@@ -148,39 +149,69 @@ static void warn_of_copies(struct verb *v,
     }
 }
 
+/* `changed` lists the names that have got new values. */
+static int say_how_to_deploy(struct verb *v, const json_t *changed, bool is_used)
+{
+    size_t i;
+    const json_t *name;
+    MU_AUTO_BUF(pending, SIZE_MAX);
+    json_auto_t *states = NULL;
+    int status = cli_project_variables(v->s, v->group, &states);
+    json_array_foreach (changed, i, name) {
+        if (cli_is(cli_find(states, "name", json_string_value(name)), "state",
+                   "pending")) {
+            (void)mu_buf_printf(&pending, " %s", json_string_value(name));
+        }
+    }
+    if (pending.len > 0) {
+        cli_say(v->s,
+                "'muster compose -p %s variables deploy%s' or the next 'muster compose "
+                "up' deploys the change.",
+                v->group + 1, mu_buf_str(&pending));
+    } else if (is_used) {
+        cli_say(v->s, "The next 'muster compose up' of %s deploys the change.",
+                v->group + 1);
+    } else {
+        cli_say(v->s,
+                "A service of %s that refers to a new value gets it at the next 'muster "
+                "compose up'.",
+                v->group + 1);
+    }
+    return status;
+}
+
 int verb_store_variables(struct verb *v,
                          const json_t *secrets,
                          const struct cmp_node *values)
 {
-    bool has_news = false, is_used = false;
+    bool is_dry = verb_has(v, CLI_DRY_RUN), is_used = false;
+    json_auto_t *changed = json_array();
     CMP_EACH(value, values)
     {
         bool has_changed = false;
         int status =
-            cli_secret_store(v->s, verb_stored_name(v, PLUG_STORED_VARIABLES, value->key),
-                             value->text, &has_changed);
+            is_dry
+                ? verb_compare_variable(v, value, &has_changed)
+                : cli_secret_store(v->s,
+                                   verb_stored_name(v, PLUG_STORED_VARIABLES, value->key),
+                                   value->text, &has_changed);
         if (status != CLI_DONE) {
             return status;
         }
         const json_t *row =
             verb_stored_row(v, secrets, PLUG_STORED_VARIABLES, value->key);
         const char *change = row != NULL ? "replaced" : "stored";
-        cli_say(v->s, "%s: %s", value->key, has_changed ? change : "unchanged");
+        cli_say(v->s, "%s: %s%s", value->key, is_dry && has_changed ? "would be " : "",
+                has_changed ? change : "unchanged");
         if (has_changed) {
             mu_auto_free char *users = cli_secret_users(v->s, row);
             is_used |= users[0] != '\0';
             warn_of_copies(v, secrets, values, value->key);
+            (void)json_array_append_new(changed, json_string(value->key));
         }
-        has_news = has_news || has_changed;
     }
-    if (is_used) {
-        cli_say(v->s, "The next 'muster compose up' of %s deploys the change.",
-                v->group + 1);
-    } else if (has_news) {
-        cli_say(v->s,
-                "A service of %s that refers to a new value gets it at the next 'muster "
-                "compose up'.",
-                v->group + 1);
+    if (json_array_size(changed) == 0 || is_dry || verb_has(v, VERB_DEPLOY)) {
+        return CLI_DONE;
     }
-    return CLI_DONE;
+    return say_how_to_deploy(v, changed, is_used);
 }

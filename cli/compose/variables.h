@@ -28,7 +28,7 @@ bool verb_check_variable_value(struct verb *v,
 int verb_compare_variable(struct verb *v,
                           const struct cmp_node *value,
                           bool *out_differs);
-/* `values` is a map of checked variables. */
+/* `values` is a map of checked variables. This obeys --dry-run. */
 int verb_store_variables(struct verb *v,
                          const json_t *secrets,
                          const struct cmp_node *values);

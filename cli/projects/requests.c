@@ -75,6 +75,18 @@ int cli_project_get(struct cli_session *s,
     return read_projects(s, path, true, out);
 }
 
+int cli_project_variables(struct cli_session *s, const char *id, json_t **out)
+{
+    struct cli_reply r;
+    mu_auto_free char *path = project_path(id, "?variables=true");
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    *out = json_is_true(json_object_get(r.json, "missing"))
+               ? json_array()
+               : json_incref(json_object_get(r.json, "variables"));
+    cli_reply_release(&r);
+    return status;
+}
+
 int cli_project_images(struct cli_session *s, const char *id, struct cli_image_table *out)
 {
     struct cli_reply r;
@@ -257,6 +269,20 @@ static bool confirm_project_folders(struct cli_session *s, const json_t *plan)
     return are_back;
 }
 
+/* A new object whose keys are the apps that the plan changes. */
+static json_t *list_planned_apps(const json_t *plan)
+{
+    size_t i;
+    const json_t *step;
+    json_t *ids = json_object();
+    json_array_foreach (json_object_get(plan, "steps"), i, step) {
+        if (cli_is(step, "kind", "app")) {
+            (void)json_object_set_new(ids, cli_text(step, "id"), json_true());
+        }
+    }
+    return ids;
+}
+
 static int follow_project_order(struct project_order *o)
 {
     struct cli_session *s = o->line.s;
@@ -301,6 +327,10 @@ static int follow_project_order(struct project_order *o)
     if (cli_integer(plan, "restores") > 0) {
         status = cli_await_release_readiness(s, (struct cli_readiness){.group = o->id},
                                              release);
+    } else if (release != NULL) {
+        json_auto_t *ids = list_planned_apps(plan);
+        status = cli_await_release_readiness(
+            s, (struct cli_readiness){.group = o->id, .ids = ids}, release);
     }
     if (status == CLI_DONE) {
         cli_say_done(s, deploys || json_is_true(json_object_get(plan, "changed")));

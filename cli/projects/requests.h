@@ -19,6 +19,9 @@ int cli_project_get(struct cli_session *s,
                     const char *id,
                     bool with_releases,
                     json_t **out);
+/* The states of the project's stored variables; none if it is not deployed. *out is NULL
+ * if the leader does not tell them. */
+int cli_project_variables(struct cli_session *s, const char *id, json_t **out);
 /* Give the project's running release up to a minute to finish. */
 int cli_project_await_release(struct cli_session *s, const char *id);
 /* Say that the leader knows no projects. */

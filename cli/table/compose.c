@@ -456,20 +456,29 @@ const struct cli_command cli_area_compose[] = {
      .options = CLI_OPTIONS(VERB_QUIET, VERB_WITH_DEPS, VERB_PUSH_MAY_FAIL, CLI_DRY_RUN),
      VERB},
     {.name = "compose variables",
-     .arguments = "[ls|set|import|rm] [ARGUMENT...]",
+     .arguments = "[ls|set|deploy|import|rm] [ARGUMENT...]",
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_FILE,
      .summary = "store the project's variables in the cluster",
      .text = "A stored variable fills ${NAME} in environment, command, health checks and "
              "secrets, unless the shell or .env sets it. No command shows a stored "
-             "value. A changed value takes effect with the next 'muster compose up'. "
+             "value. A changed value takes effect with 'deploy', which needs no Compose "
+             "file and makes a release of its own, or with the next 'muster compose up'. "
              "'set' reads the value from a prompt, a pipe or a file. Imported "
              "variables also reach the services that name their file in env_file.\n\n"
-             "  muster compose variables set NAME [FILE]\n"
+             "  muster compose variables set NAME [FILE] [--deploy]\n"
+             "  muster compose variables deploy [NAME...]\n"
              "  muster compose variables import ENV_FILE [NAME...]\n"
              "  muster compose variables rm NAME...",
-     .options = CLI_OPTIONS(CLI_YES),
+     .options = CLI_OPTIONS(VERB_DEPLOY,
+                            CLI_DETACH,
+                            VERB_WAIT_TIMEOUT,
+                            CLI_YES,
+                            GUARD_DEPLOYMENTS,
+                            GUARD_DATA_LOSS,
+                            GUARD_PROJECT_NAME,
+                            CLI_DRY_RUN),
      VERB},
     {.name = "compose logout",
      .arguments = "REGISTRY",

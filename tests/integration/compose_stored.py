@@ -28,8 +28,9 @@ class Checkout:
         self.dir, self.file = C.dir / name, {"name": project, "services": services, **top}
         (self.dir / ".docker").mkdir(parents=True)
 
-    def muster(self, *words, status=0, given="", who="deployer", typed=None, redirect="", **more):
-        (self.dir / "compose.yaml").write_text(json.dumps(self.file, indent=1))
+    def muster(self, *words, status=0, given="", who="deployer", typed=None, redirect="", has_file=True, **more):
+        if has_file:
+            (self.dir / "compose.yaml").write_text(json.dumps(self.file, indent=1))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(self.dir), "DOCKER_CONFIG": "", **more}
         command = [os.path.abspath(cluster.MUSTER), *words]
         if typed is not None:
@@ -57,7 +58,7 @@ def inside(app, script):
 
 def check_nothing_shows(*values):
     places = {log.name: log.read_text(errors="replace") for log in C.dir.glob("*.log")}
-    for path in "/v2/apps?embed=apps.lastTaskFailure&embed=apps.muster", "/muster/secrets", "/muster/jobs", "/muster/projects/shop":
+    for path in "/v2/apps?embed=apps.lastTaskFailure&embed=apps.muster", "/muster/secrets", "/muster/jobs", "/muster/projects/shop?releases=true", "/muster/timeline":
         places[path] = json.dumps(C.get(path))
     check(not [place for place, text in places.items() for value in values if value in text], "no log or response has a value")
 
@@ -98,6 +99,134 @@ def a_pipeline_deploys_variables_that_it_never_sees():
     laptop("variables", "rm", "--yes", "OTHER")
     check("OTHER" in ci("up", "-d", status=1), "a removed variable does not silently become its default")
     check_nothing_shows(MARK)
+
+
+def a_variable_is_deployed_without_a_checkout():
+    uses = {"environment": {"A": "${V}"}}
+    services = {"db": service(secrets=["url", "key"]), "other": service(), "worker": service(**uses), "seed": service(**uses, command="true", restart="no"),
+                "migrate": service(**uses, command="true", restart="no", **{"x-muster": {}}),
+                "nightly": service(command=["sh", "-c", "echo job-${V} | tr a-z A-Z"], **{"x-muster": {"schedule": "0 0 1 1 *"}}),
+                "web": service(environment={"A": "${V}", "CODE": "1", "L": "${LOCAL}"},
+                               depends_on={"db": {"condition": "service_started"}, "migrate": {"condition": "service_completed_successfully"}})}
+    ci = Checkout("live", "shop/live", services, secrets={"url": {"environment": "URL"}, "key": {"environment": "KEY"}})
+    (ci.dir / ".env").write_text("URL=<${V}|${KEY}>\nLOCAL=mine\n")
+    phone = Checkout("phone", "unused", {})
+
+    def remote(*words, **more):
+        return phone("-p", "shop/live", *words, has_file=False, **more)
+
+    def states():
+        return {row["name"]: row["state"] for row in json.loads(remote("variables", "--json"))["variables"]}
+
+    def releases():
+        return C.get("/muster/projects/shop/live?releases=true")["releases"]
+
+    def check_has(value, key, why):
+        seen = inside("shop/live/web", "echo $A $CODE") + inside("shop/live/db", "cat /run/secrets/url /run/secrets/key")
+        check(seen == f"{MARK}{value} 1\n<{MARK}{value}|{MARK}{key}>{MARK}{key}", why, seen)
+
+    def check_job_has(value):
+        check(f"JOB-{MARK}{value}\n".upper() in ci.muster("job", "start", "shop.live.nightly"), f"the job has the value {value}")
+
+    def left_alone():
+        return container("shop/live/other"), C.get("/v2/apps/shop/live/seed")["app"]["version"], [run["id"] for run in C.get("/muster/jobs/shop.live.migrate/runs")["runs"]]
+    remote("variables", "import", "-", given="".join(f"{name}={MARK}1\n" for name in ("V", "KEY", "LOCAL", "SPARE")))
+    check("not deployed" in remote("variables", "deploy", status=1), "a project needs its first `up`")
+    ci("up", "-d")
+    wait(lambda: "Exited (0)" in remote("ps", "-a", "seed") and not C.get("/v2/deployments"), "the seed has run")
+    services["web"]["environment"]["CODE"] = "2"
+    ci("up", "--wait", "--no-deps", "web")
+    services["web"]["environment"]["CODE"] = "1"
+    remote("rollback")
+    remote("stop", "worker")
+    before, count = left_alone(), len(releases())
+    check(before[2], "the migration has run")
+    check(states() == {"V": "deployed", "KEY": "deployed", "LOCAL": "needs_up", "SPARE": "unused"}, "each variable has its state", states())
+
+    check("would be replaced" in remote("variables", "set", "V", "--deploy", "--dry-run", given="dry") and states()["V"] == "deployed", "a dry run stores nothing")
+    check("-p shop/live variables deploy KEY" in remote("variables", "set", "KEY", given=f"{MARK}-key"), "`set` names the way to deploy")
+    check([line.split()[0] for line in remote("variables").splitlines() if "not deployed" in line] == ["KEY", "LOCAL"], "the table marks both")
+    check("db: " in remote("variables", "deploy", "--dry-run"), "the plan names the service")
+    for who in "stranger", "viewer":
+        for is_dry in True, False:
+            response = cluster.request(C.api, "POST", "/muster/projects/shop/live", {"action": "variables", "dryRun": is_dry}, headers=bearer(TOKENS[who]))
+            check(response[0] == 403, f"a {who} deploys nothing", response)
+    check("not deployed" in remote("variables", who="viewer"), "a viewer sees the mark")
+    for name, why in ("LOCAL", "web did not use the stored LOCAL"), ("SPARE", "no deployed service uses"), ("NONE", "no stored variable"):
+        check(why in remote("variables", "deploy", name, status=1), f"{name} is refused")
+    check_has("1", "1", "nothing is deployed yet")
+    check(len(releases()) == count, "and no release is made")
+
+    check("seed has exited" in remote("variables", "set", "V", "--deploy", given=f"{MARK}-two"), "the deploy names what it leaves out")
+    check_has("-two", "1", "only this variable changes, and the rollback stays")
+    check_job_has("-two")
+    started = [call("docker", "inspect", "-f", "{{.Created}}", container(f"shop/live/{name}")) for name in ("db", "web")]
+    check(started == sorted(started), "the order follows depends_on", started)
+    check(left_alone() == before, "other services, the seed and the migration do not run again", before)
+    check(C.get("/v2/apps/shop/live/worker")["app"]["instances"] == 0, "a stopped service stays stopped")
+    row = remote("releases").splitlines()[1]
+    check(row.split()[:2] == [str(count + 1), "succeeded"] and releases()[0]["author"] in row and "variables: " in row and "${V}" in row, "it is a release", row)
+    remote("start", "worker")
+    check(inside("shop/live/worker", "echo $A") == f"{MARK}-two\n", "a stopped service starts with the new value")
+
+    remote("rollback")
+    check_has("1", "1", "a rollback restores the value")
+    check_job_has("1")
+    check(states()["V"] == "pending", "the stored value is marked again")
+    remote("variables", "deploy")
+    check_has("-two", "-key", "without names, all are deployed")
+    before = [container(f"shop/live/{name}") for name in ("db", "web", "worker")], len(releases())
+    remote("variables", "deploy")
+    ci("up", "--wait", "db", "web", "worker", "nightly", "other")
+    check(([container(f"shop/live/{name}") for name in ("db", "web", "worker")], len(releases())) == before, "neither a repetition nor `up` changes anything")
+    check_nothing_shows(MARK)
+    ci("down", "--remove-project")
+
+
+def a_bad_variable_is_rolled_back():
+    web = service(environment={"A": "${V}"}, command="sh -c 'case $$A in bad) ;; late) sleep 6 ;; *) sleep 900 ;; esac; exit 1'", restart="always",
+                  **{"x-muster": {"release": {"watchSeconds": 2}}})
+    nightly = service(command=["sh", "-c", "echo job-${V}-${J}"], **{"x-muster": {"schedule": "0 0 1 1 *"}})
+    ci = Checkout("bad", "shop/bad", {"web": web, "nightly": nightly})
+    ci("variables", "import", "-", given="V=one\nJ=one\n")
+    ci("up", "--wait")
+    ci("variables", "set", "V", "--deploy", "--detach", given="two")
+    ci("variables", "set", "V", "--deploy", given="bad", status=1)
+    wait(lambda: not C.get("/v2/deployments") and "not deployed" in ci("variables"), "the bad value is marked")
+    check(inside("shop/bad/web", "echo $A") == "two\n", "the service has the value of the release that it has waited for")
+    ci("variables", "set", "J", "--deploy", given="two")
+    check("job-two-two" in ci.muster("job", "start", "shop.bad.nightly"), "the job follows both releases")
+    releases = C.get("/muster/projects/shop/bad?releases=true")["releases"]
+    check([(row["outcome"], row["rolledBack"]) for row in releases[:3]] == [("succeeded", False), ("failed", True), ("succeeded", False)], "each has its result", releases)
+    ci("rollback")
+    check("job-two-one" in ci.muster("job", "start", "shop.bad.nightly"), "a release that only a job notices is rolled back too")
+    ci("variables", "set", "V", "--deploy", "--detach", given="late")
+    wait(lambda: [row["kind"] for row in C.get("/muster/projects/shop/bad?releases=true")["releases"][:2]] == ["rollback", "variables"]
+         and C.get("/muster/projects/shop/bad?releases=true")["releases"][1]["rolledBack"],
+         "the project follows a service that crashes after its release", 90)
+    check("job-two-one" in ci.muster("job", "start", "shop.bad.nightly"), "so the job has the earlier value")
+    ci("down", "--remove-project")
+
+
+def a_deploy_of_variables_outlives_its_leader():
+    web = service(secrets=["key"], **{"x-muster": {"release": {"watchSeconds": 3}}})
+    ci = Checkout("leader", "shop/leader", {"web": web}, secrets={"key": {"environment": "KEY"}})
+    ci("variables", "set", "KEY", given="one")
+    ci("up", "--wait")
+    ci("variables", "set", "KEY", "--deploy", "--detach", given="second")
+    C.processes[0].kill()
+    C.processes[0].start()
+    C.wait_ready()
+    people_kit.wait_loaded(C.api)
+    ci("variables", "deploy")
+    check(inside("shop/leader/web", "cat /run/secrets/key") == "second", "the next leader completes the release")
+    ci("variables", "set", "KEY", "--deploy", given="3")
+    check(inside("shop/leader/web", "cat /run/secrets/key") == "3", "it knows which variable fills the secret")
+    kinds = [row["kind"] for row in C.get("/muster/projects/shop/leader?releases=true")["releases"]]
+    check(kinds == ["variables", "variables", "apply"], "each deploy is one release", kinds)
+    ci("up", "--wait", "--yes", KEY="3")
+    check("did not use the stored KEY" in ci("variables", "deploy", "KEY", status=1), "an equal local value takes the secret over")
+    ci("down", "--remove-project")
 
 
 def mistakes_are_refused():
@@ -461,12 +590,15 @@ if __name__ == "__main__":
             wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
             for name, apps in {"deployer": "/shop", "stranger": "/blog"}.items():
                 TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
+            TOKENS["viewer"] = people_kit.token(C.api, "viewer", "viewer", apps="/shop")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
+                             a_variable_is_deployed_without_a_checkout,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
                              an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form, an_import_protects_its_values_at_once,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
-                                              a_rollback_after_a_login_goes_back_only_one_release,
+                                              a_rollback_after_a_login_goes_back_only_one_release, a_bad_variable_is_rolled_back,
+                                              a_deploy_of_variables_outlives_its_leader,
                                               a_rollback_drops_the_untried_credentials_of_another_registry,
                                               a_repeated_rollback_does_not_advise_going_further_back))
             except SystemExit as end:

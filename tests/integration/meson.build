@@ -40,7 +40,7 @@ scripts = [
     ['compose_engine', 600, 'root docker zookeeper'],
     ['cloned_hosts', 300, 'root'],
     ['compose_ownership', 1500, 'root docker long', {'release': previous_release}],
-    ['compose_stored', 600, 'root docker'],
+    ['compose_stored', 900, 'root docker'],
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['native_deploys', 300, 'root docker'],
