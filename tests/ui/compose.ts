@@ -62,6 +62,7 @@ export const composeTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await checkAccess(page, "variables");
     await page.getByRole("button", { name: "Set WORD" }).click();
     await dialog(page).getByLabel("Value").fill("tulip");
+    await dialog(page).getByLabel("Deploy now").uncheck();
     await confirm(page, "Store");
     await page.getByRole("button", { name: "Remove KEY" }).click();
     await dialog(page).getByText("The next deploy needs a value").waitFor();

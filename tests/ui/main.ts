@@ -19,6 +19,7 @@ import { releaseTests } from "./releases";
 import { Shop } from "./shop";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
+import { variableTests } from "./variables";
 import { volumeTests } from "./volumes";
 import { wordTests } from "./words";
 
@@ -551,6 +552,7 @@ async function testAll(): Promise<number> {
 
 /* Each of these files deploys its own project and signs in, so it needs no earlier test. */
 const ON_BOTH_RUNTIMES: Tests<Shop> = [
+  ...variableTests,
   ...wordTests,
 ];
 
