@@ -231,7 +231,7 @@ static bool read_stop_timeout(const json_t *value, struct prj_order *out)
 {
     return value == NULL ||
            (out->action != PRJ_DO_START && out->action != PRJ_DO_ROLLBACK &&
-            json_is_integer(value) &&
+            out->action != PRJ_DO_VARIABLES && json_is_integer(value) &&
             plug_stop_timeout_set(&out->timeout, (uint64_t)json_integer_value(value)));
 }
 
@@ -325,7 +325,8 @@ static int read_order(const struct mu_http_request *req,
                        "a positive number.");
     }
     if (!read_stop_timeout(timeout, out)) {
-        return mu_fail(err, MU_E_INVALID, "%s It is not for 'start' and 'rollback'.",
+        return mu_fail(err, MU_E_INVALID,
+                       "%s It is not for 'start', 'rollback' and 'variables'.",
                        PLUG_STOP_TIMEOUT_RULE);
     }
     if ((keeps_images || keeps_dependents) && out->action != PRJ_DO_RESTART) {

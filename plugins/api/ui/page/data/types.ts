@@ -1870,7 +1870,7 @@ export interface ProjectOrder {
   replicas?: Record<string, number>; // For `stop`: how many instances a later `start` gives each of `services`, if it has none now. A cron job has 1.
   release?: number; // Number of the release to roll back to.
   expect?: number; // The number that the newest release must have.
-  stopTimeout?: number; // Seconds from the stop signal to SIGKILL for the containers that this request stops. By default, their definitions decide. Not for `start` and `rollback`.
+  stopTimeout?: number; // Seconds from the stop signal to SIGKILL for the containers that this request stops. By default, their definitions decide. Not for `start`, `rollback` and `variables`.
   keepImages?: boolean; // A restart does not resolve the tags again.
   keepDependents?: boolean; // A restart leaves the services running that ask to restart with the given ones.
   dryRun?: boolean; // Check the request and report the result without changing anything.
