@@ -138,7 +138,7 @@ def a_variable_is_deployed_without_a_checkout():
     ci("up", "--wait", "--no-deps", "web")
     services["web"]["environment"]["CODE"] = "1"
     remote("rollback")
-    remote("stop", "worker")
+    remote("stop", "worker", "seed")
     before, count = left_alone(), len(releases())
     check(before[2], "the migration has run")
     check(states() == {"V": "deployed", "KEY": "deployed", "LOCAL": "needs_up", "SPARE": "unused"}, "each variable has its state", states())
@@ -180,6 +180,19 @@ def a_variable_is_deployed_without_a_checkout():
     ci("up", "--wait", "db", "web", "worker", "nightly", "other")
     check(([container(f"shop/live/{name}") for name in ("db", "web", "worker")], len(releases())) == before, "neither a repetition nor `up` changes anything")
     check_nothing_shows(MARK)
+    ci("down", "--remove-project")
+
+
+def a_deploy_of_variables_runs_an_owed_migration():
+    migrate = service(command=["sh", "-c", "test ${V} = right"], restart="no", **{"x-muster": {}})
+    web = service(environment={"A": "${V}"}, depends_on={"migrate": {"condition": "service_completed_successfully"}})
+    ci = Checkout("owed", "shop/owed", {"migrate": migrate, "web": web})
+    ci("variables", "set", "V", given="wrong")
+    ci("up", "-d", status=1)
+    ci("variables", "set", "V", "--deploy", given="still-wrong", status=1)
+    check(not C.running("shop/owed/web"), "the service does not start without its migration")
+    ci("variables", "set", "V", "--deploy", given="right")
+    check(inside("shop/owed/web", "echo $A") == "right\n", "it starts after the migration has succeeded")
     ci("down", "--remove-project")
 
 
@@ -593,7 +606,7 @@ if __name__ == "__main__":
             TOKENS["viewer"] = people_kit.token(C.api, "viewer", "viewer", apps="/shop")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
-                             a_variable_is_deployed_without_a_checkout,
+                             a_variable_is_deployed_without_a_checkout, a_deploy_of_variables_runs_an_owed_migration,
                              imported_variables_take_the_place_of_their_file, an_imported_variable_is_not_lost_in_silence, a_laptop_changes_production_only_on_purpose,
                              an_env_file_does_not_feed_the_interpolation, an_import_warns_of_the_bridge_form, an_import_protects_its_values_at_once,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,

@@ -217,8 +217,7 @@ static void release_variable_survey(struct variable_survey *s)
  * service that has failed may wait for just this value. */
 static bool has_finished(const struct prj_app *a)
 {
-    return a != NULL && a->now->instances > 0 && a->ended >= a->instances &&
-           a->ended > 0 && a->given_up == 0;
+    return a != NULL && a->ended >= a->instances && a->ended > 0 && a->given_up == 0;
 }
 
 /* ---- states ---- */

@@ -5,6 +5,7 @@
 
 #include "apps/compose_service.h"
 #include "containers/images/pins.h"
+#include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
 #include "machine/apps/same_task.h"
@@ -55,9 +56,11 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
 
 bool before_has_never_run(const struct sched_app *a, const struct mu_app *to)
 {
+    if (a == NULL || a->def == NULL || to == NULL) {
+        return false;
+    }
     bool owes = false;
-    for (size_t i = 0; a != NULL && a->def != NULL && to != NULL && i < a->versions.count;
-         i++) {
+    for (size_t i = 0; i < a->versions.count; i++) {
         if (runs_same_code(a->versions.v[i], to)) {
             if (!version_owes(a, i)) {
                 return false;
@@ -65,7 +68,9 @@ bool before_has_never_run(const struct sched_app *a, const struct mu_app *to)
             owes = true;
         }
     }
-    return owes;
+    /* New values of secrets alone leave the debt of the current version. */
+    return owes || (app_same_task_beside_secrets(a->def, to) &&
+                    version_owes(a, a->versions.count - 1));
 }
 
 /* After a repeated job has failed, its app still serves, and may need more instances. */
