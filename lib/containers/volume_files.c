@@ -802,7 +802,9 @@ static int vf_group_settle(struct vf_place *p, struct vf_group *g, struct mu_err
         const struct vf_entry *file = &g->files[done++];
         rc = vf_walk_to(p, file->path, true);
         rc = rc < 0 ? rc : vf_put(p, file);
-        rc = rc < 0 || done < count ? rc : vf_sync(p, p->dir);
+        /* Also after a failure, because a second try would find the earlier files. */
+        int synced = rc < 0 || done == count ? vf_sync(p, p->dir) : 0;
+        rc = rc < 0 ? rc : synced;
         rc = rc < 0 ? vf_refuse(err, rc, file) : 0;
     }
     for (; done < count; done++) {

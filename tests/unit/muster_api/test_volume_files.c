@@ -146,6 +146,7 @@ static void a_failed_file_ends_the_orders_and_leaves_no_part(void **state)
         assert_int_equal(put_files(FILES, &err), -EISDIR);
         assert_non_null(strstr(err.text, path));
         assert_int_equal(count_named(), blocked);
+        assert_int_equal(named_at_sync_of("many"), blocked);
         for (size_t i = 0; i < FILES; i++) {
             mu_auto_free char *part = plug_format(VF_PART "many-%zu", i);
             assert_int_equal(access(part, F_OK), -1);
