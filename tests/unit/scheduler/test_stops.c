@@ -177,7 +177,6 @@ static void a_second_stop_cuts_only_its_own_apps_short(void **state)
         {"00-", "---", "000", "0-0", "010"},
         /* These replace the first deployment, and finish its work. */
         {"00-", "---", "x00", "0--", "011"},
-        {"00-", "22-", "x00", "0--", "001"},
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct world w;
@@ -190,12 +189,37 @@ static void a_second_stop_cuts_only_its_own_apps_short(void **state)
     }
 }
 
+static void a_longer_grace_period_outlasts_its_deployment_and_its_leader(void **state)
+{
+    (void)state;
+    enum { LONG_MS = 9000 };
+    for (int crashes = 0; crashes <= 1; crashes++) {
+        struct world w;
+        world_open(&w);
+        struct mu_app *db = service(COMPOSE, DB, 1);
+        db->has_kill_grace = true;
+        db->kill_grace_ms = 1000;
+        deploy(&w, db);
+        world_advance(&w, 30000);
+        w.kill_takes_ms = STOP_MS;
+        change_within(&w, COMPOSE, "--0", "--9");
+        change(&w, COMPOSE, "--x");
+        if (crashes) {
+            world_crash(&w);
+        }
+        assert_left_after(&w, LONG_MS - 1000, "001");
+        assert_left_after(&w, 1500, "000");
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(dependents_exit_first_whenever_the_leader_dies),
         cmocka_unit_test(a_dependent_on_a_dead_host_holds_up_no_other_service),
         cmocka_unit_test(the_grace_period_of_a_command_holds_whenever_the_leader_dies),
+        cmocka_unit_test(a_longer_grace_period_outlasts_its_deployment_and_its_leader),
         cmocka_unit_test(a_second_stop_cuts_only_its_own_apps_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -133,6 +133,11 @@ containers_add(struct scheduler_containers *list, struct scheduler_container c)
     list->v[list->count] = c;
     return &list->v[list->count++];
 }
+/* A grace period that a command has given: see commands/graces.h. */
+struct scheduler_grace {
+    bool is_given;
+    uint64_t ms;
+};
 struct scheduler_task_record {
     struct mu_task_id id;
     char *app_id;
@@ -142,6 +147,7 @@ struct scheduler_task_record {
     char ip[46];
     uint32_t state; /* latest known */
     bool killing;
+    struct scheduler_grace grace; /* of that kill */
     uint16_t *ports;
     size_t port_count;
     struct mu_pairs attributes; /* of the agent, for constraints */
@@ -181,11 +187,6 @@ struct scheduler_baseline {
     bool allows_fewer_ports; /* a user has accepted that `ports` stay closed */
 };
 /* The change that a deployment makes to one app. */
-/* The grace period of the tasks that a change stops, if a command has given one. */
-struct scheduler_grace {
-    bool is_given;
-    uint64_t ms;
-};
 struct scheduler_change {
     /* The definitions before and after the deployment, as counted references that this
      * struct owns. `from` is NULL for a new app, and `to` for a deleted one. */

@@ -170,6 +170,20 @@ static void port_set_decode(struct mu_jr *r,
     }
 }
 
+/* A grace period of 0 is not the same as none, so 0 is written too. */
+static void grace_encode(struct mu_jw *w, const struct scheduler_grace *grace)
+{
+    if (grace->is_given) {
+        mu_jw_kv_int(w, "grace", (int64_t)grace->ms);
+    }
+}
+
+static struct scheduler_grace grace_decode(struct mu_jr *r, const struct mu_jv *o)
+{
+    return (struct scheduler_grace){mu_jv_get(o, "grace") != NULL,
+                                    mu_jr_uint(r, o, "grace", INT64_MAX)};
+}
+
 /* All times are wall-clock times, because monotonic times mean nothing in another
  * process. */
 static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
@@ -186,6 +200,7 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     mu_jw_kv_int(w, "state", t->state);
     /* This flag is stored so that a new leader continues to kill the task. */
     mu_jw_opt_true(w, "killing", t->killing);
+    grace_encode(w, &t->grace);
     port_list_encode(w, "ports", t->ports, t->port_count);
     /* Constraints compare the host of an offer with the hosts of the app's other tasks.
      * So each task keeps the attributes of its agent. */
@@ -217,6 +232,7 @@ static struct scheduler_task_record *task_decode(struct mu_jr *r, const struct m
     mu_jr_text(r, o, "ip", t->ip, sizeof(t->ip));
     t->state = (uint32_t)mu_jr_uint(r, o, "state", MU_TASK_STATE_COUNT - 1);
     t->killing = mu_jr_bool(r, o, "killing");
+    t->grace = grace_decode(r, o);
     t->ports = port_list_decode(r, o, "ports", &t->port_count);
     mu_pairs_decode(r, o, "attrs", &t->attributes);
     check_results_decode(r, o, "results", &t->results);
@@ -275,9 +291,7 @@ static void deployment_encode(struct mu_jw *w,
         mu_jw_opt_true(w, "was_broken", c->baseline.was_broken);
         mu_jw_opt_true(w, "has_served", c->baseline.has_served);
         mu_jw_opt_true(w, "fewer_ports", c->baseline.allows_fewer_ports);
-        if (c->grace.is_given) {
-            mu_jw_kv_int(w, "grace", (int64_t)c->grace.ms);
-        }
+        grace_encode(w, &c->grace);
         if (c->before.since_ms != 0) {
             mu_jw_kv_string(w, "jobs_origin", c->before.origin.s);
             mu_jw_kv_int(w, "jobs_since", c->before.since_ms);
@@ -326,8 +340,7 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->baseline.was_broken = mu_jr_bool(r, e, "was_broken");
     c->baseline.has_served = mu_jr_bool(r, e, "has_served");
     c->baseline.allows_fewer_ports = mu_jr_bool(r, e, "fewer_ports");
-    c->grace.is_given = mu_jv_get(e, "grace") != NULL;
-    c->grace.ms = mu_jr_uint(r, e, "grace", INT64_MAX);
+    c->grace = grace_decode(r, e);
     MU_JR_ID(r, e, "jobs_origin", &c->before.origin);
     c->before.since_ms = mu_jr_int(r, e, "jobs_since");
     c->before.tries = (uint32_t)mu_jr_uint(r, e, "jobs_tries", INT32_MAX / 2);

@@ -12,16 +12,9 @@ static struct scheduler_grace parse_grace(const char *text)
     return grace;
 }
 
-void graces_propose(const struct scheduler *s, struct proposal *p)
+void graces_propose(struct proposal *p)
 {
     struct deployment *d = p->deployment;
-    for (size_t i = 0; i < d->change_count; i++) {
-        struct scheduler_change *c = &d->changes[i];
-        const struct sched_app *a = app_get(s, c->app_id);
-        if (c->from == c->to && a != NULL && a->deployment != NULL) {
-            c->grace = a->deployment->changes[a->change].grace;
-        }
-    }
     const struct mu_pairs *given = &p->command->kill_graces;
     for (size_t i = 0; i < given->count; i++) {
         size_t k = changes_find(d->changes, d->change_count, given->v[i].key);

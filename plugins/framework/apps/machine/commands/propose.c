@@ -498,7 +498,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
         return;
     }
     take_over(s, p);
-    graces_propose(s, p);
+    graces_propose(p);
     release_prepare(s, p);
     deployment_plan(s, d);
     o->status = group_limits_check_deployments(s, p, o);

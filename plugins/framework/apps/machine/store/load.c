@@ -90,6 +90,9 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
      * master does not know the task, the scheduler finds out during reconciliation. */
     t->phase = TASK_LAUNCHED;
     t->kill = r->killing ? KILL_STORED : KILL_NONE;
+    if (r->grace.is_given) {
+        task_edit_rare(t)->grace = r->grace;
+    }
     /* The record has no monotonic times, because they mean nothing in another process. So
      * all time limits of the task begin now. */
     t->launched_ms = s->now.mono_ms;

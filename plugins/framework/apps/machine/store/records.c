@@ -65,6 +65,7 @@ void record_task(struct record_list *l, const struct sched_task *t)
     r->state = t->state;
     /* KILL_DECIDED counts too, because this record is what makes the decision durable. */
     r->killing = t->kill != KILL_NONE;
+    r->grace = task_rare(t)->grace;
     r->port_count = t->port_count;
     if (t->port_count > 0) {
         r->ports = mu_xmemdup(task_ports(t), t->port_count * sizeof(*r->ports));

@@ -31,18 +31,6 @@ void task_forget(struct scheduler *s, struct sched_task *t)
     store_task(s, t, false);
 }
 
-/* The grace period of a command is only for the tasks that existed before it. NULL: the
- * task's definition decides. */
-static const uint64_t *given_grace_ms(const struct sched_task *t)
-{
-    const struct deployment *d = t->app->deployment;
-    if (d == NULL || t->def->version_ms >= d->version_ms) {
-        return NULL;
-    }
-    const struct scheduler_grace *grace = &d->changes[t->app->change].grace;
-    return grace->is_given ? &grace->ms : NULL;
-}
-
 static void send_kill(struct scheduler *s,
                       const struct sched_task *t,
                       const struct mu_task_id *id,
@@ -52,8 +40,8 @@ static void send_kill(struct scheduler *s,
     mu_msg_init(&m, MU_MSG_KILL);
     m.task_id = *id;
     m.agent_id = t->agent->id;
-    if (given_grace_ms(t) != NULL) {
-        grace_ms = given_grace_ms(t);
+    if (task_rare(t)->grace.is_given) {
+        grace_ms = &task_rare(t)->grace.ms;
     }
     m.has_grace = grace_ms != NULL;
     m.grace_ms = grace_ms != NULL ? *grace_ms : 0;
@@ -98,8 +86,8 @@ void task_end_executor(struct scheduler *s, const struct sched_task *t)
 static void insist_on_kill(struct scheduler *s, struct sched_task *t)
 {
     uint64_t grace_ms = t->def->has_kill_grace ? t->def->kill_grace_ms : 0;
-    if (given_grace_ms(t) != NULL) {
-        grace_ms = *given_grace_ms(t);
+    if (task_rare(t)->grace.is_given) {
+        grace_ms = task_rare(t)->grace.ms;
     }
     if (task_rare(t)->kill_overdue_ms == 0) {
         task_edit_rare(t)->kill_overdue_ms =
@@ -183,11 +171,30 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
     task_touch(s, t);
 }
 
+/* Give t the grace period of its app's change, and return whether it has got one. That is
+ * only for tasks from before the deployment. The grace period of a task with a `pre_stop`
+ * hook includes the hook's time, and its containerizer has a timer of its own. */
+static bool take_given_grace(struct sched_task *t)
+{
+    const struct deployment *d = t->app->deployment;
+    if (d == NULL || !d->changes[t->app->change].grace.is_given ||
+        t->def->version_ms >= d->version_ms ||
+        mu_pairs_get(&t->def->parameters, "hook-kill-after") != NULL) {
+        return false;
+    }
+    task_edit_rare(t)->grace = d->changes[t->app->change].grace;
+    return true;
+}
+
 void kills_repeat(struct scheduler *s, struct sched_app *a)
 {
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
-        if (t->phase == TASK_LAUNCHED && t->kill == KILL_STORED) {
+        if (t->phase != TASK_LAUNCHED || t->kill == KILL_NONE || !take_given_grace(t)) {
+            continue;
+        }
+        store_task(s, t, false);
+        if (t->kill == KILL_STORED) {
             send_or_put_off(s, t);
         }
     }
@@ -212,7 +219,10 @@ bool kills_have_room(struct scheduler *s, struct sched_app *a)
 
 void kills_add(struct scheduler *s, struct sched_task *t)
 {
-    s->kills_left -= s->kills_left > 0 && t->kill == KILL_NONE && t->phase != TASK_ENDED;
+    if (t->kill == KILL_NONE && t->phase != TASK_ENDED) {
+        s->kills_left -= s->kills_left > 0;
+        (void)take_given_grace(t); /* otherwise the definition decides */
+    }
     task_kill(s, t, false);
 }
 

@@ -10,7 +10,8 @@
 void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored);
 /* Send KILL for t. This is also called to repeat the KILL until the task has ended. */
 void task_send_kill(struct scheduler *s, struct sched_task *t);
-/* Repeat the KILLs of the app's tasks now, because their grace period has changed. */
+/* The app's change has got a grace period. Give it to the tasks that are already being
+ * killed, and repeat their KILLs. */
 void kills_repeat(struct scheduler *s, struct sched_app *a);
 /* Ask the master to shut down the custom executor of t, if t has one. */
 void task_end_executor(struct scheduler *s, const struct sched_task *t);
@@ -29,7 +30,8 @@ uint32_t kills_per_step(const struct scheduler *s);
 /* May this step kill another task of the app? If not, the app is marked as dirty again
  * after a short pause. */
 bool kills_have_room(struct scheduler *s, struct sched_app *a);
-/* Like task_kill(), for a kill that counts towards the step's limit. */
+/* Like task_kill(), for a kill that the app's goal demands. It counts towards the step's
+ * limit, and gets the grace period of the app's change. */
 void kills_add(struct scheduler *s, struct sched_task *t);
 /* Like task_send_kill(), when the registry has stored the decision. This counts towards
  * the step's limit too, so the answer to a large commit does not begin the next one. */

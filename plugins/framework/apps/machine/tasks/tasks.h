@@ -34,6 +34,7 @@ struct task_rare {
     uint64_t kill_sent_ms, unreachable_ms, unknown_ms;
     uint64_t progress_ms;     /* the launch last made progress: see launch_time.h */
     uint64_t kill_overdue_ms; /* from then on, a repeated KILL ends a custom executor */
+    struct scheduler_grace grace; /* of the kill, instead of that in the definition */
     /* What the master's hold of the kill waits for, and when the hold ends at the latest.
      * NULL: the kill is not held. */
     char *held_for;
