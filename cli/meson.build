@@ -83,6 +83,7 @@ cli_sources = files(
     'translate/extension/domains.c',
     'translate/extension/schedule.c',
     'translate/description.c',
+    'translate/source.c',
     'translate/digests.c',
     'translate/facts.c',
     'translate/reading/file_names.c',

@@ -28,6 +28,7 @@
 #include "cli/translate/ports.h"
 #include "cli/translate/preview.h"
 #include "cli/translate/reading/forms.h"
+#include "cli/translate/source.h"
 #include "cli/translate/starts/order.h"
 #include "cli/translate/starts/restarts.h"
 #include "cli/translate/stored/uses.h"
@@ -306,6 +307,7 @@ static void drop_parts_of_services(struct cli_stack *out)
 
 static void translate_services(struct cmp_apps *all,
                                const struct cmp_request *request,
+                               const json_t *sources,
                                struct cli_stack *out)
 {
     CMP_EACH(service, cmp_get(all->root, "services"))
@@ -356,6 +358,7 @@ static void translate_services(struct cmp_apps *all,
     }
     if (!cmp_has_failed(all->r)) {
         cmp_description_write(all, out->group);
+        cmp_sources_write(all, sources);
         if (has_services) {
             cmp_backups_write(all, out->group);
         }
@@ -387,10 +390,11 @@ static void translate_project(struct cmp_apps *all,
                   CMP_SERVICES_MAX);
         return;
     }
+    json_auto_t *sources = cmp_sources_create(all);
     cmp_sharing_expand(all);
 
     all->v = mu_arena_calloc(&all->r->arena, services->count, sizeof(*all->v));
-    translate_services(all, request, out);
+    translate_services(all, request, sources, out);
 }
 
 struct stored_lookup {

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/compose_source.h>
+
 #include "apps/app_confinement.h"
 #include "apps/compose/codec_write.h"
 #include "base/alloc.h"
@@ -368,6 +370,7 @@ static void compose_decode(struct mu_jr *r, const struct mu_jv *app, struct mu_a
     c->project = mu_jr_strdup(r, o, "project");
     c->service = mu_jr_strdup(r, o, "service");
     c->directory = mu_jr_strdup(r, o, "directory");
+    mu_compose_set_source(c, mu_jr_string(r, app, "display_source"));
     c->only_owns_volumes = mu_jr_bool(r, o, "onlyVolumes");
     c->is_private = mu_jr_bool(r, o, "private");
     c->is_derived = mu_jr_bool(r, o, "derived");
@@ -624,6 +627,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_text(w, "backup", a->backup_json);
     owners_encode(w, a);
     plug_compose_write(w, a->compose);
+    mu_jw_opt_text(w, "display_source", mu_compose_get_source(a->compose));
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);

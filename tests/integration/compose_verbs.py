@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import select
 import shutil
 import signal
@@ -156,7 +157,7 @@ def one_command_family_covers_a_life():
         check("not deployed" in p("releases", status=1).stderr, "a new project has no releases")
         keys = {line.split(":")[0].strip() for line in p("diff", status=7).stdout.splitlines() if line[:4] == "    " and line[4] != " "}
         written = {"image", "init", "command", "volumes", "ports", "environment.WORD", "healthcheck.test", "healthcheck.interval",
-                   "deploy.update_config.monitor"}
+                   "container_name", "x-muster.release.watchSeconds"}
         check({key for key in keys if "x-muster.backup." not in key} == written, "diff lists only the keys of the file", keys)
         said = p("up", "--wait").stderr
         # Only a slow machine prints progress.
@@ -195,6 +196,64 @@ def one_command_family_covers_a_life():
             p("restore", "db", "--backup=latest", who="operator")
             wait(lambda: p.ids("db"), "the service runs again")
             check(shell("db", "cat /data/row") == "saved", "the data is back")
+
+
+def read_every_route(who, **names):
+    """Maps each path to its response. `names` has the values for the parameters of the paths. Streams are left out."""
+    def get(path):
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", 8080, context=trust, timeout=60)) as master:
+            master.request("GET", path, headers={"Authorization": f"Bearer {USERS[who]['MUSTER_TOKEN']}"})
+            return master.getresponse().read().decode(errors="replace")
+
+    trust = ssl.create_default_context(cafile=USERS[who]["MUSTER_CA"])
+    paths = [path for path, methods in json.loads(get("/muster/openapi.json"))["paths"].items() if "get" in methods and path not in ("/muster/client", "/muster/services/feed")]
+    paths += ["/v2/apps?embed=apps.muster", "/v2/groups?embed=group.groups&embed=group.apps&embed=group.apps.muster", "/v2/apps/{id}?embed=app.muster", "/v2/apps/{id}/versions",
+              "/v2/tasks", "/v2/deployments", "/v2/queue", "/v1/jobs", "/v1/jobs/{id}", "/state", "/tasks",
+              "/muster/projects/{id}?releases=true", "/muster/versions/{id}?version=1"]
+    paths = {path.replace(f"{{{key}}}", value) for path in paths for key, values in names.items() for value in values}
+    return {path: get(path) for path in sorted(paths) if "{" not in path}
+
+
+def the_source_names_changes_and_shows_no_secret():
+    def web(**more):
+        hook = [{"command": "true ${HIDDEN}", "environment": {"A": "${HIDDEN}"}}]
+        return service("true ${HIDDEN}", environment={"A": "${HIDDEN}"}, env_file="web.env", configs=["inline"], healthcheck={"test": "true ${HIDDEN}", "interval": "1s"},
+                       post_start=hook, labels={"a": "${LABEL}"}, logging={"driver": "json-file", "options": {"tag": "${LABEL}"}}, pull_policy="if_not_present",
+                       **{"x-own": "${HIDDEN}", "restart": "always", **more})
+
+    def cron(line):
+        return {"build": {"context": ".", "args": {"A": "${HIDDEN}"}}, "command": "true ${HIDDEN}", "x-muster": {"schedule": line}}
+
+    with Project("named", {"configs": {"inline": {"content": "${HIDDEN}"}}}, web=web(), cron=cron("0 3 29 2 *")) as p:
+        for name, text in (".env", "HIDDEN=planted-hidden\nLABEL=planted-label\n"), ("web.env", "B=planted-hidden\n"), ("Dockerfile", "FROM busybox\n"):
+            (p.dir / name).write_text(text)
+        p("up", "--wait")
+        p.change(web=web(restart="unless-stopped"))
+        check("Nothing to change" in p("diff").stdout + p("up", "-d").stderr and len(p("releases").stdout.splitlines()) == 2, "a respelled file makes no release")
+        p.change(web=web(mem_limit="64m"), cron=cron("0 4 29 2 *"))
+        p("scale", "web=0")
+        said = p("diff", status=7).stdout
+        check('mem_limit: (none) -> "64M"' in said and 'x-muster.schedule: "0 3 29 2 *" -> "0 4 29 2 *"' in said, "diff has the file's keys, also after a scale", said)
+        p("up", "--wait")
+        said = p("releases", who="viewer").stdout
+        check("cron: x-muster.schedule" in said and "mem_limit" in said, "so have the releases", said)
+
+        ids = ["named", "named/web", "named.cron"]
+        seen = {who: read_every_route(who, id=ids, task=p.ids("--no-trunc", "web")) for who in ("viewer", "operator")}
+        check("mem_limit" in seen["viewer"]["/muster/projects/named?releases=true"], "a viewer reads the names of the changes")
+        for part in "/muster/apps/named/web", "/muster/jobs/named.cron", "/muster/tasks/named_web", "?version=1":
+            check(any("planted-hidden" in text for path, text in seen["operator"].items() if part in path), f"an operator reads the values at {part}", *seen["operator"])
+        check(not (paths := [path for path, text in seen["viewer"].items() if "planted-hidden" in text]), "a viewer reads no hidden value", paths)
+        # Only the source has this word.
+        check(not (paths := [path for texts in seen.values() for path, text in texts.items() if "if_not_present" in text]), "no response has the source", paths)
+        muster("backup", "save", p.dir / "backup", who="admin")
+        stored = b" ".join(re.findall(rb'"display_source":"(?:[^"\\]|\\.)*"', (p.dir / "backup").read_bytes()))
+        check(b"if_not_present" in stored and b"0 4 29" in stored and b"planted" not in stored, "the stored sources have no secret", stored)
+
+        muster("app", "set", "named/web", "taskKillGracePeriodSeconds=3")
+        p.change(web=web(mem_limit="64m", stop_grace_period="5s"))
+        said = p("diff", status=7).stdout
+        check(said.startswith("web: taskKillGracePeriodSeconds: 3 -> 5"), "after an edit, the source names nothing", said)
 
 
 def a_renamed_service_keeps_its_names_and_its_port():
@@ -636,13 +695,13 @@ def main():
         for role in "viewer", "deployer", "operator":
             ports = ["--ports=81,8400"] * (role != "viewer")
             token = muster("token", "create", role, f"--role={role}",
-                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts,/rename-a,/rename-b,/revived", *ports, who="admin").stdout.strip()
+                           "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life,/mighty,/scripts,/rename-a,/rename-b,/revived,/named", *ports, who="admin").stdout.strip()
             USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
                          a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input, one_command_family_covers_a_life,
                          a_service_with_uploads_survives_a_fresh_clone_and_down_volumes, a_deployers_digest_reaches_no_task_of_an_administrator,
-                         the_options_of_existing_scripts_have_their_meaning, a_renamed_service_keeps_its_names_and_its_port,
+                         the_options_of_existing_scripts_have_their_meaning, a_renamed_service_keeps_its_names_and_its_port, the_source_names_changes_and_shows_no_secret,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits,

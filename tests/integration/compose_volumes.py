@@ -45,6 +45,8 @@ class Master(http.server.BaseHTTPRequestHandler):
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
         elif path == "/muster/jobs" and self.command == "POST":
             p.jobs = body["jobs"]
+        for task in *p.sent.values(), *(entry["job"]["run"] for entry in p.jobs):
+            task["compose"].pop("source", None)  # No response contains it.
         changes = [{"id": app["id"], "action": "update", "replaces": [{"id": "t", "host": "one"}]} for name, app in p.sent.items()
                    if without_description(app) != without_description(p.apps.get(name, {}))]
         stored = [{"instances": 1, **app, "tasks": [{"id": f"{name}.1", "host": p.hosts.get(name, "one")}] * app.get("instances", 0)} for name, app in p.apps.items()]

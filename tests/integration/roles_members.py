@@ -213,7 +213,7 @@ app.check.exec: command
 app.upgradeStrategy: minimumHealthCapacity maximumOverCapacity
 app: dependsOn whenUnhealthy maxRestarts rerun anonymousVolumes keptDefaults compose
 job.run: keptDefaults compose
-app.compose: project service directory onlyVolumes private stopsBeforeJobs restartsOnlyAsServer derived ports mounts
+app.compose: project service directory onlyVolumes private stopsBeforeJobs restartsOnlyAsServer derived ports mounts source
 app.compose.ports: port udp
 app.compose.mounts: target kind source volume sharing writers
 app.dependsOn: app condition job required restart

@@ -268,6 +268,10 @@ MAY_KNOW_CONVENTIONS = (
     "cli/described.c",  # for responses without a description
     "cli/translate/names/", "cli/compose/removal.c",  # the engine's name of a volume, which only its label has
     *(f"cli/translate/{name}." for name in "holders networks path_results paths stores translate volumes".split()))
+# The source of a Compose service only names changes. The files outside lib/definitions/changes only copy it.
+SOURCE = re.compile(r"\b(mu_compose_get_source|mrt_source_open|display_source)\b")
+MAY_KNOW_SOURCE = ("lib/definitions/changes/", "core/include/muster/compose_source.h", "lib/domain/app/compose.c", "lib/apps/compose/derive.c",
+                   "lib/definitions/own/codec_compose.c", "lib/records/app_json.c", "tests/")
 # Docker's `mount` parameter has one writer and one decoder.
 MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)')
 MAY_KNOW_MOUNT_TEXT = ("cli/translate/", "lib/apps/mounts/", "lib/containers/docker/", "plugins/containerizer/docker/", "tests/")
@@ -520,6 +524,8 @@ def check_text(lint, path, lines):
             lint.say(path, number, "mount-text", "ask lib/apps/mounts what an app mounts")
         if is_c and CONVENTION.search(line) and not path.startswith(MAY_KNOW_CONVENTIONS):
             lint.say(path, number, "convention", "ask the description: lib/apps/compose_service.h, lib/apps/compose/volumes.h or cli/described.h")
+        if is_c and SOURCE.search(line) and not path.startswith(MAY_KNOW_SOURCE):
+            lint.say(path, number, "source", "the source of a service is for display only: ask lib/definitions/changes/codec_service_keys.h")
         if is_c and DISABLED_ASSERT.search(line):
             if not is_let_off(lines, number, "disabled-assert"):
                 lint.say(path, number, "disabled-assert", "an assert in a comment")

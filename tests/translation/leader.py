@@ -70,7 +70,7 @@ class Leader(http.server.HTTPServer):
 
     def translate(self, folder, stored, *flags, client=MUSTER, verb="diff", restarts=False):
         """`stored` and the result map ids to definitions. The result is None if the CLI refuses the project. `restarts`: each service restarts anyway."""
-        self.stored, self.sent, self.changes, self.restarts = stored, {}, [], restarts
+        self.stored, self.sent, self.sources, self.changes, self.restarts = stored, {}, {}, [], restarts
         name = "--project-name" if verb == "compose" else "--name"
         done = subprocess.run([client, verb, "-f", "compose.yaml", f"{name}=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
                               env={"OUT": "/out", "IMAGE": "app", "FROM_PROCESS": "text", "HOME": "/nonexistent", "DOCKER_HOST": f"unix://{folder}/no.sock"},
@@ -86,6 +86,8 @@ class Leader(http.server.HTTPServer):
     def dry_run(self, kind, definitions):
         rows = []
         for new in definitions:
+            if "source" in task_of(new).get("compose", {}):  # No response contains it.
+                self.sources[new["id"]] = task_of(new)["compose"].pop("source")
             self.sent[new["id"]] = new
             old = self.stored.get(new["id"])
             row = {"id": new["id"], "action": "none" if old else "create"}

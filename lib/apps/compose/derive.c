@@ -1,6 +1,8 @@
 /* See derive.h. */
 #include "apps/compose/derive.h"
 
+#include <muster/compose_source.h>
+
 #include "apps/compose/volumes.h"
 #include "apps/compose_service.h"
 #include "base/alloc.h"
@@ -252,6 +254,7 @@ static void copy_identity(const struct mu_compose *from, struct mu_compose *out)
     out->project = mu_xstrdup(from->project);
     out->service = mu_xstrdup(from->service);
     out->directory = mu_xstrdup(from->directory);
+    mu_compose_set_source(out, mu_compose_get_source(from));
     out->only_owns_volumes = from->only_owns_volumes;
     out->is_private = from->is_private;
     out->is_derived = from->is_derived;
@@ -285,6 +288,10 @@ struct mu_compose *plug_compose_derive(const struct mu_app *app,
     }
     if (before != NULL && d.out->directory == NULL) {
         d.out->directory = mu_xstrdup(before->directory);
+    }
+    /* No client can send a source back. Its seal tells whether it still applies. */
+    if (mu_compose_get_source(d.out) == NULL) {
+        mu_compose_set_source(d.out, mu_compose_get_source(before));
     }
     for (size_t i = 0; i < d.mounts.count; i++) {
         derive_mount(&d, &d.mounts.v[i]);

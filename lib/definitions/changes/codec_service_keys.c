@@ -1,274 +1,347 @@
-/* See codec_service_keys.h. */
+/* See codec_service_keys.h. The results of jansson's setters are ignored, because they
+ * fail only for a value that is absent. */
 #include "definitions/changes/codec_service_keys.h"
 
 #include <jansson.h>
 
 #include <muster/json_writer.h>
 
+#include "apps/mounts/mounts.h"
 #include "apps/project_secrets.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_digests.h"
 #include "definitions/changes/codec_service_summary.h"
+#include "definitions/changes/codec_source.h"
+#include "definitions/compose_summary.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 
-enum { SERVICE_KEYS_BYTES_MAX = 16 * 1024 * 1024 };
-
-/* ---- the rules ---- */
-
-/* The rule for a field of the view, and for all fields below it. */
-struct key_rule {
-    /* Without "run." and "container.". It may end with '*'. */
-    const char *field;
-    /* NULL: users never write the field. A final '.' stands for the rest of the field. */
-    const char *key;
-    /* Follows each value that is a number. NULL: the values differ from those in the
-     * Compose file, so only the key is shown. */
-    const char *unit;
-    /* The values, as JSON between blanks, that a service gets without asking for them.
-     * ANY: all values. A new service does not list them. */
-    const char *usual;
-    /* The beginnings of the keys whose change can add or remove a usual value, between
-     * blanks. The field is left out if one of them is listed. */
-    const char *causes;
-};
-
-#define ANY "*"
-#define AS_IS ""
-#define OF_PORTS " ports x-muster.expose expose image build network_mode "
-#define OF_VARIABLES " environment command entrypoint healthcheck post_start pre_stop $ "
-#define OF_MOUNTS " volumes file "
-#define OF_COUNT "deploy.replicas deploy.mode x-muster.autoscale "
-#define OF_ORDER                                                                         \
-    OF_MOUNTS "ports network_mode deploy.placement.max x-muster.never deploy.mode "
-#define OF_RELEASE " deploy.update_config.failure_action "
-
-/* The first rule that matches counts. */
-static const struct key_rule key_rules[] = {
-    /* the process */
-    {"compose.cpu_shares", "cpu_shares", AS_IS, " \"102\" \"1024\" ",
-     " deploy.resources "},
-    {"compose.build", "build", NULL, NULL, NULL},
-    {"compose.healthcheck.retries", "healthcheck.retries", AS_IS, " 3 ", " healthcheck "},
-    {"compose.", ".", AS_IS, NULL, NULL},
-    {"args", "command", AS_IS, NULL, NULL},
-    {"env." PLUG_VARIABLE_PREFIX "*", NULL, NULL, ANY, OF_VARIABLES},
-    {"secrets." PLUG_VARIABLE_PREFIX "*", NULL, NULL, ANY, OF_VARIABLES},
-    {"generated.stored-variables", NULL, NULL, ANY, OF_VARIABLES},
-    {"env.", "environment.", AS_IS, NULL, NULL},
-    {"docker.forcePullImage", "pull_policy", NULL, " false ", NULL},
-    {"docker.privileged", "privileged", AS_IS, " false ", NULL},
-    {"docker.pullConfig", "registry credentials", NULL, NULL, NULL},
-    {"secrets.muster-registry-auth", "registry credentials", NULL, NULL, NULL},
-    {"generated.image", NULL, NULL, ANY, " image build "},
-    {"generated.entrypoint", "entrypoint", NULL, ANY, " entrypoint "},
-    {"generated.hook", NULL, NULL, ANY, " pre_stop "},
-    {"taskKillGracePeriodSeconds", "stop_grace_period", "s", " 10 ", NULL},
-    /* labels */
-    {"labels.MUSTER_COMPOSE_CONTAINER_NAME", "container_name", AS_IS, NULL, NULL},
-    {"labels.MUSTER_COMPOSE_FILES_*", "files of a bind mount", NULL, ANY, " volumes "},
-    {"labels.MUSTER_COMPOSE_HOST_PORTS", "public host ports", NULL, ANY, " ports "},
-    {"labels.MUSTER_COMPOSE_IMAGE_ID", "image ID", NULL, ANY, " image "},
-    {"labels.MUSTER_COMPOSE_REPAIRS_*", "files of a bind mount", NULL, ANY, " volumes "},
-    {"labels.MUSTER_COMPOSE_RERUN", NULL, NULL, ANY, " restart x-muster.schedule "},
-    {"labels.MUSTER_PUBLISHES_*", NULL, NULL, ANY, " ports "},
-    {"labels.MUSTER_*", NULL, NULL, ANY, OF_MOUNTS},
-    {"labels.", "deploy.labels.", AS_IS, NULL, NULL},
-    /* health and restarts */
-    {"healthcheck.intervalSeconds", "healthcheck.interval", "s", " 30 ", " healthcheck "},
-    {"healthcheck.timeoutSeconds", "healthcheck.timeout", "s", " 30 ", " healthcheck "},
-    {"healthcheck.startSeconds", "healthcheck.start_period", "s", " 0 60 ",
-     " healthcheck "},
-    {"healthcheck.maxConsecutiveFailures", "healthcheck.retries", NULL, " 2 ",
-     " healthcheck "},
-    {"healthcheck", "healthcheck", NULL, ANY, " healthcheck "},
-    {"healthChecks", "x-muster.healthChecks", AS_IS, NULL, NULL},
-    {"whenUnhealthy", "x-muster.whenUnhealthy", AS_IS, " \"keep\" ", " healthcheck "},
-    {"mayFinish", "restart", NULL, " true ", NULL},
-    {"maxRestarts", "restart", NULL, NULL, NULL},
-    {"restart", "restart", NULL, ANY, NULL},
-    {"rerun", "x-muster.rerun", AS_IS, " true ", " restart "},
-    {"mayEndAtStart", "x-muster.mayEndAtStart", AS_IS, " true ", " restart depends_on "},
-    {"dockerStop", NULL, NULL, ANY, NULL},
-    {"backoffSeconds", "deploy.restart_policy.delay", "s", NULL, NULL},
-    {"backoffFactor", "x-muster.backoffFactor", AS_IS, " 1 1.15 ",
-     " deploy.restart_policy "},
-    /* dependencies */
-    {"dependencies", "depends_on", NULL, NULL, NULL},
-    {"dependsOn", "depends_on", NULL, NULL, NULL},
-    {"release.before", "depends_on", NULL, NULL, NULL},
-    /* ports and networks */
-    {"generated.expose", "expose", NULL, ANY, OF_PORTS},
-    {"generated.domains", "x-muster.expose", NULL, ANY, " x-muster.expose "},
-    {"portMappings", "expose", NULL, ANY, OF_PORTS},
-    {"portDefinitions", "x-muster.portDefinitions", AS_IS, ANY, OF_PORTS},
-    {"requirePorts", "x-muster.requirePorts", AS_IS, ANY, OF_PORTS},
-    {"directClients", "x-muster.directClients", AS_IS, " true ", OF_PORTS},
-    {"directPeers", "x-muster.directPeers", AS_IS, " true ", " network_mode "},
-    {"networks", "network_mode", NULL, ANY, NULL},
-    {"segments", "networks", AS_IS, NULL, NULL},
-    {"sharedNetworks", "networks", NULL, NULL, NULL},
-    {"aliases", "networks.aliases", AS_IS, ANY, " container_name network_mode "},
-    {"generated.dns", NULL, NULL, ANY, " dns network_mode "},
-    /* volumes */
-    {"volumes", "volumes", NULL, NULL, NULL},
-    {"borrows", "volumes", NULL, NULL, NULL},
-    {"generated.mount", "volumes", NULL, NULL, NULL},
-    {"anonymousVolumes", "x-muster.anonymousVolumes", AS_IS, ANY,
-     " volumes tmpfs image build "},
-    {"fillVolumes", NULL, NULL, ANY, OF_MOUNTS},
-    {"like", "x-muster.run.like", AS_IS, ANY, OF_MOUNTS},
-    {"likeVolumes", NULL, NULL, ANY, OF_MOUNTS},
-    {"holdsOnly", NULL, NULL, ANY, NULL},
-    {"residency", NULL, NULL, ANY, OF_MOUNTS},
-    {"unreachableStrategy", "x-muster.unreachableStrategy", NULL, ANY, OF_MOUNTS},
-    /* resources, hosts and updates */
-    {"instances", "deploy.replicas", AS_IS, " 1 ", NULL},
-    {"everyHost", "deploy.mode", NULL, NULL, NULL},
-    {"cpus", "deploy.resources.reservations.cpus", AS_IS, " 0 0.01 0.1 ", NULL},
-    {"mem", "deploy.resources.reservations.memory", "M", " 0 32 64 ", NULL},
-    {"resourceLimits.cpus", "deploy.resources.limits.cpus", AS_IS, " \"unlimited\" ",
-     NULL},
-    {"resourceLimits.mem", "deploy.resources.limits.memory", "M", " \"unlimited\" ",
-     NULL},
-    {"quickFailover", "x-muster.quickFailover", AS_IS, " true ",
-     OF_MOUNTS "x-muster.never deploy.update_config.order deploy.replicas deploy.mode "},
-    {"keepSpread", "x-muster.keepSpread", AS_IS, " true ", OF_MOUNTS "deploy. "},
-    {"update.order", "deploy.update_config.order", AS_IS, ANY, OF_ORDER},
-    /* The number of replicas limits the value that the definition tells. */
-    {"update.parallelism", "deploy.update_config.parallelism", NULL, ANY,
-     OF_ORDER OF_COUNT},
-    {"update.failure_action", "deploy.update_config.failure_action", AS_IS,
-     " \"rollback\" \"continue\" ", NULL},
-    {"upgradeStrategy", "deploy.update_config", NULL, ANY,
-     OF_ORDER OF_COUNT "deploy.update_config.order deploy.update_config.parallelism "},
-    {"release.watchSeconds", "deploy.update_config.monitor", "s", " 5 ", OF_RELEASE},
-    {"release.canary", "x-muster.release.canary", AS_IS, " 0 ", OF_RELEASE},
-    {"release.promote", "x-muster.release.promote", AS_IS, " \"auto\" ", OF_RELEASE},
-    {"release.deadlineSeconds", "x-muster.release.deadlineSeconds", AS_IS, " 600 ",
-     OF_RELEASE},
-    {"release.overData", "deploy.update_config.failure_action", NULL, NULL, NULL},
-    /* cron jobs */
-    {"schedule.cron", "x-muster.schedule", AS_IS, NULL, NULL},
-    {"schedule.concurrencyPolicy", "x-muster.schedule.concurrency", AS_IS, " \"FORBID\" ",
-     " x-muster.schedule "},
-    {"schedule.timezone", "x-muster.schedule.timezone", AS_IS, " \"UTC\" ",
-     " x-muster.schedule "},
-    {"schedule.enabled", "x-muster.schedule.enabled", AS_IS, " true ",
-     " x-muster.schedule "},
-    {"schedule.timeout", "x-muster.schedule.timeout", "s", NULL, NULL},
-    {"schedule", NULL, NULL, ANY, " x-muster.schedule "},
-    /* the rest */
-    {"generated", NULL, NULL, ANY, NULL},
-    {"type", NULL, NULL, ANY, NULL},
-    {"role", "x-muster.role", AS_IS, ANY, NULL},
-};
+enum { SERVICE_KEYS_BYTES_MAX = 16 * 1024 * 1024, SHORT_DIGEST_DIGITS = 12 };
 
 static const char *behind_start(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0 ? text + strlen(start) : NULL;
 }
 
-static const struct key_rule *find_key_rule(const char *field)
+/* Is `field` the path, or below it? The path may end with '*'. */
+static bool is_field_at(const char *field, const char *path)
 {
-    for (size_t i = 0; i < PLUG_COUNT_OF(key_rules); i++) {
-        const char *pattern = key_rules[i].field;
-        size_t len = strcspn(pattern, "*");
-        bool is_open = pattern[len] == '*' || pattern[len - 1] == '.';
-        if (strncmp(field, pattern, len) == 0 &&
-            (is_open || strchr(".[", field[len]) != NULL)) {
-            return &key_rules[i];
+    size_t len = strcspn(path, "*");
+    return strncmp(field, path, len) == 0 &&
+           (path[len] == '*' || strchr(".[", field[len]) != NULL);
+}
+
+/* ---- the settings that no source has ---- */
+
+static const char *text_at(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static json_t *run_of(json_t *whole)
+{
+    return json_object_get(whole, "run") != NULL ? json_object_get(whole, "run") : whole;
+}
+
+static json_t *docker_of(json_t *whole)
+{
+    const json_t *container = json_object_get(whole, "container");
+    return json_object_get(container != NULL ? container : run_of(whole), "docker");
+}
+
+/* Takes `value`. */
+static void append_under(json_t *object, const char *key, json_t *value)
+{
+    if (json_object_get(object, key) == NULL) {
+        json_object_set_new(object, key, json_array());
+    }
+    json_array_append_new(json_object_get(object, key), value);
+}
+
+static json_t *shorten_digest(const char *reference)
+{
+    const char *digest = strstr(reference, "sha256:");
+    size_t len = strlen(reference);
+    if (plug_is_digest(digest)) {
+        len = (size_t)(digest - reference) + strlen("sha256:") + SHORT_DIGEST_DIGITS;
+    }
+    return len > 0 ? json_stringn(reference, len) : NULL;
+}
+
+static void lift_image(json_t *whole, json_t *own)
+{
+    json_t *docker = docker_of(whole);
+    const char *name = text_at(docker, "image");
+    const char *digest = run_of(whole) == whole ? text_at(whole, "digest")
+                                                : text_at(docker, "pinnedImage");
+    if (plug_image_is_pushed(name) && strchr(name, '@') != NULL) {
+        json_object_set_new(own, "build", json_string(strchr(name, '@')));
+    } else {
+        digest = strchr(digest, '@') != NULL ? strchr(digest, '@') + 1 : digest;
+        json_object_set_new(own, "image", shorten_digest(name));
+        json_object_set_new(own, "image digest", shorten_digest(digest));
+    }
+    json_object_del(docker, "image");
+    json_object_del(docker, "pinnedImage");
+    json_object_del(whole, "digest");
+}
+
+/* A comparison of the list could only name a position, so it becomes a map. */
+static void group_parameters(json_t *docker)
+{
+    json_t *groups = json_object(), *one;
+    const char *hook = "hook";
+    size_t i;
+    json_array_foreach (json_object_get(docker, "parameters"), i, one) {
+        const char *key = text_at(one, "key"), *text = text_at(one, "value");
+        hook = strcmp(key, "hook") == 0 ? text : hook;
+        if (behind_start(key, "hook") != NULL && strcmp(key, "hook-kill-after") != 0) {
+            append_under(groups, hook, json_incref(one));
+        } else if (strcmp(key, "label") != 0 ||
+                   behind_start(text, "com.docker.compose.") == NULL) {
+            append_under(groups, key, json_incref(json_object_get(one, "value")));
         }
     }
-    return NULL;
+    json_object_set_new(docker, "parameters", groups);
 }
 
-static bool is_usual_value(const char *usual, const json_t *value)
+static void lift_commands(json_t *whole, json_t *own)
 {
-    if (usual == NULL || value == NULL || strcmp(usual, ANY) == 0) {
-        return usual != NULL;
-    }
-    char *text = json_is_number(value) ? plug_format("%g", json_number_value(value))
-                                       : json_dumps(value, JSON_ENCODE_ANY);
-    char *word = plug_format(" %s ", text != NULL ? text : "");
-    bool is = strstr(usual, word) != NULL;
-    free(word);
-    free(text);
-    return is;
+    json_t *parameters = json_object_get(docker_of(whole), "parameters");
+    json_t *check = json_array_get(json_object_get(whole, "healthChecks"), 0);
+    json_t *test = json_object_get(check, "command"),
+           *argv = json_object_get(test, "argv");
+    /* The parameter has only the first word of `entrypoint`. */
+    json_t *words = json_object_get(parameters, "entrypoint");
+    json_array_extend(words, json_object_get(run_of(whole), "args"));
+    json_object_set(own, words != NULL ? "entrypoint/command" : "command",
+                    words != NULL ? words : json_object_get(run_of(whole), "args"));
+    json_object_set(own, "healthcheck.test",
+                    argv != NULL ? argv : json_object_get(test, "value"));
+    json_object_del(parameters, "entrypoint");
+    json_object_del(run_of(whole), "args");
+    json_object_del(check, "command");
 }
 
-/* ---- one difference ---- */
+/* People also add domains without the file. */
+static void lift_domains(json_t *whole, json_t *own)
+{
+    json_t *ports = json_array(), *entry;
+    size_t i;
+    json_array_foreach (json_object_get(whole, "expose"), i, entry) {
+        if (json_object_get(entry, "host") == NULL) {
+            json_array_append(ports, entry);
+            continue;
+        }
+        const char *number = behind_start(text_at(entry, "port"), "tcp-");
+        if (number != NULL) {
+            json_object_set_new(entry, "port", json_loads(number, JSON_DECODE_ANY, NULL));
+        }
+        append_under(own, "x-muster.expose", json_incref(entry));
+    }
+    json_object_set_new(whole, "expose", ports);
+}
+
+static void list_own_mounts(const struct mu_app *task, json_t *own)
+{
+    struct mu_strings lines = {0};
+    PLUG_AUTO_MOUNTS all = plug_mounts_of(task);
+    for (size_t i = 0; i < all.count; i++) {
+        const struct plug_mount *m = &all.v[i];
+        /* The value of the parameter `tmpfs` begins with its path. */
+        bool is_of_tmpfs = m->kind == PLUG_MOUNT_SCRATCH &&
+                           m->origin == PLUG_ORIGIN_PARAMETER && m->text[0] == '/';
+        if (task->holds_only) {
+            mu_strings_add(&lines,
+                           m->project_path[0] != '\0' ? m->project_path : m->source);
+        } else if (!is_of_tmpfs) {
+            mrt_compose_list_mount(m, &lines);
+        }
+    }
+    for (size_t i = 0; i < lines.count; i++) {
+        append_under(own, "volumes", json_string(lines.v[i]));
+    }
+    mu_strings_release(&lines);
+}
+
+/* Users know the path of such a secret, but its name may be generated. */
+static void move_versions_to_files(json_t *whole)
+{
+    json_t *versions = json_object_get(whole, "secretVersions"), *file;
+    json_auto_t *all = json_copy(versions);
+    const char *path;
+    json_object_foreach (json_object_get(run_of(whole), "files"), path, file) {
+        const char *secret = text_at(file, "secret");
+        json_object_set(file, "version", json_object_get(all, secret));
+        json_object_del(versions, secret);
+    }
+}
+
+/* Return a copy of the comparable definition. Its first field is `own`, to which some
+ * settings have moved under their Compose keys. */
+static json_t *service_view_create(struct mrt_service service)
+{
+    json_auto_t *whole = json_deep_copy(service.comparable);
+    json_t *own = json_object(), *view = json_pack("{so}", "own", own);
+    lift_image(whole, own);
+    group_parameters(docker_of(whole));
+    lift_commands(whole, own);
+    lift_domains(whole, own);
+    move_versions_to_files(whole);
+    if (service.task != NULL) {
+        list_own_mounts(service.task, own);
+    }
+    json_object_update(view, whole);
+    return view;
+}
+
+/* ---- who names a field ---- */
+
+enum key_kind {
+    KEY_VALUES, /* the definition names the change, and has the values */
+    KEY_BARE,   /* the same, but its values differ from those in the file */
+    /* Like KEY_BARE, but the field comes and goes with other keys. Without a key, users
+     * never write it. */
+    KEY_GENERATED,
+    KEY_SOURCE, /* the sources name it. The key, or else the field, stands in for them */
+};
+
+/* The first row that matches counts. A field without a row is of KEY_SOURCE. No other
+ * kind is part of the seal, so all that is hidden from viewers needs a row. */
+static const struct key_rule {
+    const char *field; /* without "run." and "container." */
+    const char *key;   /* with KEY_VALUES, the rest of the field follows */
+    enum key_kind kind;
+} key_rules[] = {
+    {"own.build", "build", KEY_BARE},
+    {"own.*", "", KEY_VALUES},
+    {"env." PLUG_VARIABLE_PREFIX "*", NULL, KEY_GENERATED},
+    {"secrets." PLUG_VARIABLE_PREFIX "*", NULL, KEY_GENERATED},
+    {"docker.parameters.stored-variables", NULL, KEY_GENERATED},
+    {"env", "environment", KEY_VALUES},
+    {"cmd", "x-muster.cmd", KEY_VALUES},
+    {"backup", "x-muster.backup", KEY_VALUES},
+    {"instances", "deploy.replicas", KEY_VALUES},
+    {"docker.parameters.label", "labels", KEY_VALUES},
+    {"docker.parameters.log-opt", "logging.options", KEY_VALUES},
+    {"docker.parameters.storage-opt", "storage_opt", KEY_VALUES},
+    {"docker.parameters.sysctl", "sysctls", KEY_VALUES},
+    {"docker.parameters.unset-env", "environment (without a value)", KEY_VALUES},
+    {"docker.parameters.post-start", "post_start", KEY_BARE},
+    {"docker.parameters.pre-stop", "pre_stop", KEY_BARE},
+    {"docker.pullConfig", "registry credentials", KEY_BARE},
+    {"secrets.muster-registry-auth", "registry credentials", KEY_BARE},
+    {"schedules[0].enabled", "x-muster.schedule.enabled", KEY_GENERATED},
+    {"labels.MUSTER_COMPOSE_FILES_*", "files of a bind mount", KEY_GENERATED},
+    {"labels.MUSTER_COMPOSE_REPAIRS_*", "files of a bind mount", KEY_GENERATED},
+    {"labels.MUSTER_COMPOSE_IMAGE_ID", "image digest", KEY_GENERATED},
+    {"labels.MUSTER_COMPOSE_CONTAINER_NAME", "container_name", KEY_SOURCE},
+    {"labels.MUSTER_*", NULL, KEY_GENERATED},
+    {"labels", "deploy.labels", KEY_VALUES},
+    {"volumes", "volumes", KEY_GENERATED},
+    {"borrows", "volumes", KEY_GENERATED},
+    {"docker.parameters.mount", "volumes", KEY_GENERATED},
+    /* The leader can change these without a deploy. */
+    {"portMappings", NULL, KEY_GENERATED},
+    {"portDefinitions", NULL, KEY_GENERATED},
+    {"quickFailover", "x-muster.quickFailover", KEY_GENERATED},
+    {"keepSpread", "x-muster.keepSpread", KEY_GENERATED},
+    /* People edit these in the web UI. */
+    {"cpus", "deploy.resources.reservations.cpus", KEY_SOURCE},
+    {"mem", "deploy.resources.reservations.memory", KEY_SOURCE},
+    {"resourceLimits.cpus", "deploy.resources.limits.cpus", KEY_SOURCE},
+    {"resourceLimits.mem", "deploy.resources.limits.memory", KEY_SOURCE},
+};
 
 struct key_change {
-    char *key; /* NULL: the field is generated */
-    const char *unit, *causes;
-    bool is_implied; /* the user may not have asked for it */
+    char *key; /* may be NULL, as in struct key_rule */
+    enum key_kind kind;
 };
 
 /* "files.PATH.ATTRIBUTE" */
-static struct key_change describe_file(const char *path, bool is_added_or_removed)
+static struct key_change describe_file(const char *path)
 {
-    const char *attribute = strrchr(path, '.');
-    int len = (int)(attribute != NULL ? (size_t)(attribute - path) : strlen(path));
-    attribute = path + len;
-    if (strcmp(attribute, ".mode") == 0 || strcmp(attribute, ".owner") == 0) {
-        return (struct key_change){
-            plug_format("file %.*s (%s)", len, path, attribute + 1), AS_IS, " file ",
-            is_added_or_removed};
+    const char *dot = strrchr(path, '.');
+    int len = (int)(dot != NULL ? (size_t)(dot - path) : strlen(path));
+    const char *end = path + len;
+    if (strcmp(end, ".mode") == 0 || strcmp(end, ".owner") == 0) {
+        return (struct key_change){plug_format("file %.*s (%s)", len, path, end + 1),
+                                   KEY_GENERATED};
     }
-    bool has_content =
-        strcmp(attribute, ".text") == 0 || strcmp(attribute, ".base64") == 0;
-    return (struct key_change){.key = plug_format("file %.*s", len, path),
-                               .unit = has_content ? AS_IS : NULL};
+    bool has_content = strcmp(end, ".text") == 0 || strcmp(end, ".base64") == 0;
+    return (struct key_change){plug_format("file %.*s", len, path),
+                               has_content ? KEY_VALUES : KEY_BARE};
 }
 
-static struct key_change describe_secret_version(const char *name,
-                                                 bool is_added_or_removed)
+static char *name_secret_version(const char *name)
 {
     const struct plug_project_secret secret = plug_project_secret_parse(name);
-    struct key_change c = {.causes = OF_VARIABLES "x-muster.secrets registry ",
-                           .is_implied = is_added_or_removed};
     if (secret.kind == PLUG_SECRET_VARIABLE_COPY) {
-        c.key = plug_format("${%s}", secret.key);
-    } else if (plug_is_registry_secret(name)) {
-        c.key = plug_format("registry credentials");
-    } else {
-        c.key = plug_format("secret %s", secret.key);
+        return plug_format("${%s}", secret.key);
     }
-    return c;
+    return plug_is_registry_secret(name) ? plug_strdup("registry credentials")
+                                         : plug_format("secret %s", secret.key);
 }
 
-static struct key_change
-describe_difference(const char *member, const json_t *before, const json_t *after)
+static struct key_change describe_member(const char *member)
 {
     const char *field = behind_start(member, "run.");
     field = field != NULL ? field : behind_start(member, "container.");
     field = field != NULL ? field : member;
-    bool is_added_or_removed = before == NULL || after == NULL;
-    const char *rest = behind_start(field, "files.");
-    if (rest != NULL) {
-        return describe_file(rest, is_added_or_removed);
+    const char *path = behind_start(field, "files."),
+               *secret = behind_start(field, "secretVersions.");
+    if (path != NULL) {
+        return describe_file(path);
     }
-    rest = behind_start(field, "secretVersions.");
-    if (rest != NULL) {
-        return describe_secret_version(rest, is_added_or_removed);
+    if (secret != NULL) {
+        return (struct key_change){name_secret_version(secret), KEY_GENERATED};
     }
-    const struct key_rule *rule = find_key_rule(field);
-    if (rule == NULL) {
-        /* `x-muster` reaches each field of a definition. */
-        return (struct key_change){.key = plug_format("x-muster.%s", member),
-                                   .unit = AS_IS};
+    for (const struct key_rule *r = key_rules; r < key_rules + PLUG_COUNT_OF(key_rules);
+         r++) {
+        if (is_field_at(field, r->field)) {
+            const char *rest =
+                r->kind == KEY_VALUES ? field + strcspn(r->field, "*") : "";
+            return (struct key_change){
+                r->key != NULL ? plug_format("%s%s", r->key, rest) : NULL, r->kind};
+        }
     }
-    struct key_change c = {.unit = rule->unit,
-                           .causes = rule->causes,
-                           .is_implied = is_usual_value(rule->usual, before) &&
-                                         is_usual_value(rule->usual, after)};
-    if (rule->key != NULL) {
-        bool has_rest = rule->key[strlen(rule->key) - 1] == '.';
-        c.key = plug_format("%s%s", strcmp(rule->key, ".") == 0 ? "" : rule->key,
-                            has_rest ? field + strlen(rule->field) : "");
+    return (struct key_change){plug_strdup(member), KEY_SOURCE};
+}
+
+/* ---- the seal ---- */
+
+/* A sum does not depend on the order of the fields. */
+static void hash_member(void *arg, const char *member, json_t *before, json_t *after)
+{
+    (void)before;
+    struct key_change c = describe_member(member);
+    if (c.kind == KEY_SOURCE) {
+        char *text = json_dumps(after, JSON_ENCODE_ANY | JSON_SORT_KEYS);
+        *(uint64_t *)arg += mrt_token_add(mrt_token_add(MRT_TOKEN_SEED, member),
+                                          text != NULL ? text : "");
+        free(text);
     }
-    return c;
+    free(c.key);
+}
+
+static uint64_t hash_of_view(json_t *view)
+{
+    uint64_t hash = 0;
+    mrt_differences_each(NULL, view, hash_member, &hash);
+    return hash;
+}
+
+uint64_t mrt_service_hash(json_t *comparable)
+{
+    json_auto_t *view = service_view_create((struct mrt_service){NULL, comparable});
+    return hash_of_view(view);
+}
+
+/* A holder is in no file. */
+static json_t *source_of_view(const struct mu_app *task, json_t *view)
+{
+    return task->holds_only ? json_object() : mrt_source_open(task, hash_of_view(view));
 }
 
 /* ---- the list ---- */
@@ -277,32 +350,11 @@ struct key_listing {
     struct mu_jw *w;
     struct mrt_shown *all;
     bool is_new;
-    bool lists_implied; /* in the second pass */
+    json_t *sources[2]; /* before and after; NULL: there is none */
     json_t *listed;     /* an object, as a set of keys */
+    bool needs_sources; /* the definitions differ in a field that a source may explain */
+    char *last_resort;  /* the name of a generated change; may be NULL */
 };
-
-static bool is_cause_listed(const struct key_listing *l, const char *causes)
-{
-    for (const char *p = causes != NULL ? causes + 1 : ""; *p != '\0';) {
-        size_t len = strcspn(p, " ");
-        const char *key;
-        json_t *unused;
-        json_object_foreach (l->listed, key, unused) {
-            if (strncmp(key, p, len) == 0) {
-                return true;
-            }
-        }
-        p += len + 1;
-    }
-    return false;
-}
-
-static json_t *value_with_unit(json_t *value, const char *unit)
-{
-    return json_is_number(value) && unit[0] != '\0'
-               ? json_sprintf("%.15g%s", json_number_value(value), unit)
-               : json_incref(value);
-}
 
 static void list_bare_key(const struct key_listing *l, const char *key)
 {
@@ -343,33 +395,78 @@ static void list_key_with_values(const struct key_listing *l,
                                  json_t *before,
                                  json_t *after)
 {
+    if (l->all == NULL) {
+        list_bare_key(l, key);
+        return;
+    }
     struct mu_jw w;
     MU_AUTO_BUF(hidden, SIZE_MAX);
     MU_AUTO_BUF(named, SIZE_MAX);
     mu_jw_init(&w, &hidden);
-    mrt_shown_write_change(&w, l->all, key, member, before, after);
+    mrt_shown_write_change(&w, l->all, key, member, l->is_new ? NULL : before, after);
     put_with_variable_names(mu_buf_str(&hidden), &named);
     mu_jw_raw(l->w, mu_buf_str(&named), named.len);
     json_object_set_new(l->listed, key, json_true());
 }
 
+/* `key` begins with "x-muster.". */
+static bool is_written_in(json_t *source, const char *key)
+{
+    const char *written;
+    json_t *value;
+    json_object_foreach (source, written, value) {
+        if (json_is_null(value) && is_field_at(key, written)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void list_difference(void *arg, const char *member, json_t *before, json_t *after)
 {
-    const struct key_listing *l = arg;
-    if (l->is_new && after == NULL) {
+    struct key_listing *l = arg;
+    bool is_one_replica =
+        strcmp(member, "instances") == 0 && json_integer_value(after) == 1;
+    if (l->is_new && (after == NULL || is_one_replica)) {
         return;
     }
-    struct key_change c = describe_difference(member, l->is_new ? NULL : before, after);
-    bool is_due = c.is_implied == l->lists_implied &&
-                  !(c.is_implied && is_cause_listed(l, c.causes));
-    if (is_due && (c.key == NULL || c.unit == NULL || l->all == NULL)) {
-        list_bare_key(l, c.key != NULL ? c.key : MRT_GENERATED_KEY);
-    } else if (is_due) {
-        json_auto_t *x = value_with_unit(before, c.unit),
-                    *y = value_with_unit(after, c.unit);
-        list_key_with_values(l, c.key, member, l->is_new ? NULL : x, y);
+    struct key_change c = describe_member(member);
+    char *own = plug_format("x-muster.%s", member);
+    bool has_sources = l->sources[0] != NULL && l->sources[1] != NULL;
+    l->needs_sources |= c.kind == KEY_GENERATED || c.kind == KEY_SOURCE;
+    if (c.kind == KEY_BARE) {
+        list_bare_key(l, c.key);
+    } else if (c.kind != KEY_VALUES &&
+               (is_written_in(l->sources[0], own) || is_written_in(l->sources[1], own))) {
+        list_key_with_values(l, own, member, before, after);
+    } else if (c.kind == KEY_VALUES ||
+               (c.kind == KEY_SOURCE && !has_sources && !l->is_new)) {
+        list_key_with_values(l, c.key, member, before, after);
+    } else if (c.kind == KEY_GENERATED && c.key != NULL && !l->is_new) {
+        if (before != NULL && after != NULL) {
+            list_bare_key(l, c.key);
+        } else if (l->last_resort == NULL) {
+            l->last_resort = plug_strdup(c.key);
+        }
     }
+    free(own);
     free(c.key);
+}
+
+static void
+list_source_difference(void *arg, const char *key, json_t *before, json_t *after)
+{
+    list_key_with_values(arg, key, key, before, after);
+}
+
+/* If only one version has an entrypoint, its words continue the other's command. */
+static void align_commands(const json_t *view, const json_t *other)
+{
+    json_t *own = json_object_get(view, "own");
+    if (json_object_get(json_object_get(other, "own"), "entrypoint/command") != NULL) {
+        json_object_set(own, "entrypoint/command", json_object_get(own, "command"));
+        json_object_del(own, "command");
+    }
 }
 
 void mrt_service_keys_write(struct mu_jw *w,
@@ -378,24 +475,26 @@ void mrt_service_keys_write(struct mu_jw *w,
                             struct mrt_service after,
                             bool is_new)
 {
-    json_auto_t *x = mrt_service_view_create(before), *y = mrt_service_view_create(after);
-    json_auto_t *listed = json_object();
-    struct key_listing l = {.w = w, .all = all, .is_new = is_new, .listed = listed};
-    if (!is_new) {
-        mrt_service_views_align(x, y);
-    }
+    json_auto_t *x = service_view_create(before), *y = service_view_create(after);
+    json_auto_t *old = is_new ? json_object() : source_of_view(before.task, x);
+    json_auto_t *new = source_of_view(after.task, y), *listed = json_object();
+    struct key_listing l = {
+        .w = w, .all = all, .is_new = is_new, .sources = {old, new}, .listed = listed};
+    align_commands(x, y);
+    align_commands(y, x);
     plug_kv_array(w, "keys");
     mrt_differences_each(x, y, list_difference, &l);
-    if (!is_new) {
-        l.lists_implied = true;
-        mrt_differences_each(x, y, list_difference, &l);
+    /* A file that is only respelled is not deployed, so sources can differ by themselves.
+     */
+    if (l.needs_sources && old != NULL && new != NULL) {
+        mrt_differences_each(old, new, list_source_difference, &l);
     }
-    /* The view has lost the order of Docker's parameters. */
     if (json_object_size(listed) == 0 &&
         mrt_differences_exist(before.comparable, after.comparable)) {
-        list_bare_key(&l, MRT_GENERATED_KEY);
+        list_bare_key(&l, l.last_resort != NULL ? l.last_resort : MRT_GENERATED_KEY);
     }
     mu_jw_array_end(w);
+    free(l.last_resort);
 }
 
 json_t *mrt_service_keys_create(struct mrt_shown *all,

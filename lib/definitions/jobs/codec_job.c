@@ -6,6 +6,9 @@
 
 #include "apps/app_of_task.h"
 #include "base/alloc.h"
+#include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_service_keys.h"
+#include "definitions/changes/codec_source.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_labels.h"
 #include "definitions/jobs/codec_run.h"
@@ -183,6 +186,11 @@ struct job *mrt_job_decode(const struct mrt_at *at,
     if (!mrt_problems_any(at->problems)) {
         check_job_size(at, job);
     }
+    /* Unlike an app, a job is complete when it is decoded. */
+    if (!mrt_problems_any(at->problems) && mrt_source_awaits_seal(task)) {
+        json_auto_t *comparable = mrt_job_comparable(job);
+        mrt_source_seal(task, mrt_service_hash(comparable));
+    }
     return job;
 }
 
@@ -254,6 +262,19 @@ void mrt_job_write(struct mu_jw *w, const struct job *job, bool with_schedules)
         }
         mu_jw_array_end(w);
     }
+}
+
+json_t *mrt_job_comparable(const struct job *job)
+{
+    struct mu_jw w;
+    MU_AUTO_BUF(text, SIZE_MAX);
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    mrt_job_write(&w, job, true);
+    mu_jw_object_end(&w);
+    json_t *c = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
+    mrt_job_make_comparable(c);
+    return c;
 }
 
 void mrt_job_warnings(const struct job *job, mrt_warning_cb cb, void *arg)

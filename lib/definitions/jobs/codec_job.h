@@ -33,6 +33,8 @@ struct job *mrt_job_decode(const struct mrt_at *at,
                            const struct mrt_job_source *source);
 /* Write the members into the JSON object that is open in w. */
 void mrt_job_write(struct mu_jw *w, const struct job *job, bool with_schedules);
+/* The job in the form of mrt_comparable_create(). The caller owns the result. */
+struct json_t *mrt_job_comparable(const struct job *job);
 /* Call cb for each member of a valid job that does not have the effect which its author
  * expects. The members look like "run.artifacts[0].uri". */
 void mrt_job_warnings(const struct job *job, mrt_warning_cb cb, void *arg);

@@ -1,10 +1,12 @@
 /* See codec_compose.h. */
 #include "definitions/own/codec_compose.h"
 
+#include <muster/compose_source.h>
+
 #include "apps/compose/codec_write.h"
 #include "apps/compose/derive.h"
 
-enum { COMPOSE_ENTRIES_MAX = 2000 };
+enum { COMPOSE_ENTRIES_MAX = 2000, SOURCE_BYTES_MAX = 16 * 1024 };
 
 static void
 decode_compose_port(const struct mrt_at *at, const json_t *o, struct mu_compose *c)
@@ -61,6 +63,22 @@ static void decode_compose_list(const struct mrt_at *at,
     }
 }
 
+/* A source must not stop a deploy. */
+static void
+decode_compose_source(const struct mrt_at *at, const json_t *o, struct mu_compose *c)
+{
+    char *text = json_dumps(mrt_read_object(at, o, "source"),
+                            JSON_COMPACT | JSON_REAL_PRECISION(15));
+    if (text != NULL && strlen(text) > SOURCE_BYTES_MAX) {
+        mrt_drop(
+            at, o, "source",
+            "is larger than 16 KiB, so changes are not named by their Compose keys.");
+    } else {
+        mu_compose_set_source(c, text);
+    }
+    free(text);
+}
+
 void mrt_compose_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
     const json_t *o = mrt_read_object(at, body, "compose");
@@ -83,6 +101,7 @@ void mrt_compose_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     (void)mrt_read_bool(&in, o, "restartsOnlyAsServer", &c->restarts_only_as_server);
     decode_compose_list(&in, o, "ports", decode_compose_port, c);
     decode_compose_list(&in, o, "mounts", decode_compose_mount, c);
+    decode_compose_source(&in, o, c);
     mu_app_set_compose(app, c);
 }
 

@@ -3,15 +3,33 @@
 
 #include <stdlib.h>
 
+#include <muster/compose_source.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/texts.h"
 
+/* The ABI fixes the size of struct mu_compose. */
+struct whole_description {
+    struct mu_compose open;
+    char *source;
+};
+
 struct mu_compose *mu_compose_create(void)
 {
-    struct mu_compose *c = MU_NEW(struct mu_compose);
-    c->refs = 1;
-    return c;
+    struct whole_description *whole = MU_NEW(struct whole_description);
+    whole->open.refs = 1;
+    return &whole->open;
+}
+
+const char *mu_compose_get_source(const struct mu_compose *c)
+{
+    return c != NULL ? ((const struct whole_description *)c)->source : NULL;
+}
+
+void mu_compose_set_source(struct mu_compose *c, const char *text)
+{
+    mu_text_set(&((struct whole_description *)c)->source, text);
 }
 
 /* Only the counter of a shared description changes. */
@@ -46,6 +64,7 @@ void mu_compose_unref(const struct mu_compose *c)
     free(own->project);
     free(own->service);
     free(own->directory);
+    mu_compose_set_source(own, NULL);
     free(own);
 }
 

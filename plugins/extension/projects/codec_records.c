@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "codec_fields.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_source.h"
 #include "definitions/jobs/codec_job.h"
 #include "definitions/json/codec_value.h"
 #include "images/codec_table.h"
@@ -400,6 +401,7 @@ void prj_copy_encode(const struct prj_copy *c, struct mu_buf *out)
     } else {
         write_whole_job(&w, c->job);
         mu_jw_kv_bool(&w, "walled", c->job->is_walled);
+        mrt_source_encode(&w, c->job->task);
     }
     mu_jw_object_end(&w);
 }
@@ -415,6 +417,7 @@ struct job *prj_job_copy_decode(const void *value, size_t len)
         mrt_job_decode(&(struct mrt_at){&problems, ""}, json_object_get(o, "job"),
                        &(struct mrt_job_source){0});
     job->is_walled = json_is_true(json_object_get(o, "walled"));
+    mrt_source_decode(o, job->task);
     if (mrt_problems_any(&problems)) {
         job_unref(mu_steal(&job));
     }

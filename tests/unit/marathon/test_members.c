@@ -6,6 +6,8 @@
  * With the argument --read, the program reads examples for test_schema.py instead. */
 #include "fake.h"
 
+#include <muster/compose_source.h>
+
 #include "definitions/codec_body.h"
 #include "definitions/codec_group.h"
 #include "definitions/codec_pod.h"
@@ -116,6 +118,9 @@ static void describe(struct mu_jw *w, const struct mu_app *stored, json_t *told)
         mrt_pod_definition_write(w, app);
     }
     mrt_own_write(w, app);
+    if (mu_compose_get_source(app->compose) != NULL) {
+        mu_jw_kv_string(w, "source", mu_compose_get_source(app->compose));
+    }
     mu_jw_key(w, "waits");
     mu_jw_uint(w, app->dependencies.count);
     mu_jw_kv_int(w, "executor_cpus", app->executor_cpus_milli);

@@ -227,7 +227,7 @@ class Validation(unittest.TestCase):
             result = read(kind, definition)["result"]
             if kind != "group" and result != "refused":
                 stored = json.loads(result)[0]
-                VALIDATOR.validate({key: value for key, value in stored.items() if key != "waits" and not key.startswith("executor_")})
+                VALIDATOR.validate({key: value for key, value in stored.items() if key not in ("waits", "source") and not key.startswith("executor_")})
 
     def test_jobs_are_valid_in_groups_and_alone(self):
         job = {"id": "j", "schedules": [{"id": "s", "cron": "0 3 * * *"}], "run": {"like": "web", "files": [{"path": "a", "from": "a"}]}}

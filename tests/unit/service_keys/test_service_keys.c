@@ -9,10 +9,10 @@
 #include <jansson.h>
 
 #include "base/alloc.h"
-#include "cli/translate/keys.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_service_keys.h"
 #include "definitions/changes/codec_service_summary.h"
+#include "definitions/changes/codec_source.h"
 #include "definitions/codec_definition.h"
 #include "definitions/jobs/codec_job.h"
 #include "definitions/json/codec_value.h"
@@ -42,34 +42,21 @@
 #define IMAGE(name) "'container':{'docker':{'image':'" name "'}}"
 #define HEX(word) word word word word word word word word
 #define BUILT(hex) IMAGE("localhost:5052/shop/web@sha256:" hex)
-#define PORT_80 "'portMappings':[{'name':'tcp-80','containerPort':80}]"
+#define SOURCE(keys) "'source':{" keys "}"
 #define PUBLISHED                                                                        \
-    "'container':{" PORT_80 ",'docker':{'parameters':[" OPTION(                          \
-        "expose",                                                                        \
-        "80") "]}},"                                                                     \
-              "'directClients':true,'expose':[{'port':'tcp-80','as':80,'public':8000}]"
-#define CHECK(interval, grace)                                                           \
-    "'whenUnhealthy':'keep','healthChecks':[{'protocol':'COMMAND','command':{'value':'"  \
-    "true'},'intervalSeconds':" #interval                                                \
-    ",'timeoutSeconds':30,'gracePeriodSeconds':" #grace                                  \
-    ",'maxConsecutiveFailures':2,'delaySeconds':0}]"
+    "'container':{'portMappings':[{'name':'tcp-80','containerPort':80}]},"               \
+    "'directClients':true,'expose':[{'port':'tcp-80','as':80,'public':8000}]"
+#define CHECK(line, interval)                                                            \
+    "'healthChecks':[{'protocol':'COMMAND','command':{'value':'" line "'},"              \
+    "'intervalSeconds':" #interval "}]"
+#define USER(id) OPTIONS(OPTION("user", id)) "," SOURCE("'user':'" id "'")
 #define STORED_PW                                                                        \
     "'env':{'PW':'{{stored:PW}}','MUSTER_VARIABLE_PW':{'secret':'MUSTER_VARIABLE_PW'}}," \
     "'secrets':{'MUSTER_VARIABLE_PW':{'source':'shop/_deployed/PW'}}," OPTIONS(          \
         OPTION("stored-variables", "true"))
-#define STRATEGY(stays, extra)                                                           \
-    "'upgradeStrategy':{'minimumHealthCapacity':" #stays                                 \
-    ",'maximumOverCapacity':" #extra "}"
-#define RETRIES(failures)                                                                \
-    "'healthChecks':[{'protocol':'COMMAND','command':{'value':'true'},"                  \
-    "'maxConsecutiveFailures':" #failures "}]"
-#define PRE_STOP(grace, total)                                                           \
-    "'taskKillGracePeriodSeconds':" #total                                               \
-    "," OPTIONS(OPTION("hook", "pre-stop") "," OPTION("hook-arg", "sync") "," OPTION(    \
-        "hook-kill-after", #grace))
-#define ALWAYS "'mayFinish':false,'mayEndAtStart':true"
 #define CRON(line)                                                                       \
-    "'schedules':[{'id':'default','cron':'" line "','concurrencyPolicy':'FORBID'}]"
+    "'schedules':[{'id':'default','cron':'" line                                         \
+    "'}]," SOURCE("'x-muster.schedule':'" line "'")
 
 static json_t *parse_quoted(const char *text)
 {
@@ -84,33 +71,14 @@ static json_t *parse_quoted(const char *text)
     return value;
 }
 
-static json_t *comparable_of_job(const struct job *job)
+static struct mrt_service decode_service(const json_t *body)
 {
-    struct mu_jw w;
-    MU_AUTO_BUF(text, SIZE_MAX);
-    mu_jw_init(&w, &text);
-    mu_jw_object_begin(&w);
-    mrt_job_write(&w, job, true);
-    mu_jw_object_end(&w);
-    json_t *c = json_loads(mu_buf_str(&text), 0, NULL);
-    mrt_job_make_comparable(c);
-    return c;
-}
-
-/* Merge `fields` into `base`. `secretVersions` is added as the leader would. */
-static struct mrt_service read_service(const char *base, const char *fields)
-{
-    mu_auto_free char *object = mu_xasprintf("{%s}", fields);
-    json_auto_t *body = parse_quoted(base), *more = parse_quoted(object);
-    json_auto_t *versions = json_incref(json_object_get(more, "secretVersions"));
-    json_object_del(more, "secretVersions");
-    json_object_update_recursive(body, more);
     struct mrt_problems problems = {0};
     const struct mrt_at at = {&problems, ""};
     struct mrt_service service;
     if (json_object_get(body, "run") != NULL) {
         struct job *job = mrt_job_decode(&at, body, &(struct mrt_job_source){0});
-        service = (struct mrt_service){mu_app_ref(job->task), comparable_of_job(job)};
+        service = (struct mrt_service){mu_app_ref(job->task), mrt_job_comparable(job)};
         job_unref(job);
     } else {
         service.task =
@@ -118,10 +86,9 @@ static struct mrt_service read_service(const char *base, const char *fields)
         service.comparable = mrt_comparable_create(service.task);
     }
     if (mrt_problems_any(&problems)) {
-        fail_msg("%s: %s %s", fields, problems.v[0].path, problems.v[0].text);
+        fail_msg("%s %s", problems.v[0].path, problems.v[0].text);
     }
     mrt_problems_release(&problems);
-    json_object_set(service.comparable, "secretVersions", versions);
     return service;
 }
 
@@ -129,6 +96,36 @@ static void release_service(struct mrt_service service)
 {
     mu_app_unref(service.task);
     json_decref(service.comparable);
+}
+
+static json_t *take_field(json_t *object, const char *key)
+{
+    json_t *value = json_incref(json_object_get(object, key));
+    json_object_del(object, key);
+    return value;
+}
+
+/* Merge `fields` into `base`, and deploy that. Three fields are special. `source` is
+ * empty by default, and null removes it. `secretVersions` is added as the leader would.
+ * `edit` is merged after the deploy. */
+static struct mrt_service read_service(const char *base, const char *fields)
+{
+    mu_auto_free char *object = mu_xasprintf("{%s}", fields);
+    json_auto_t *body = parse_quoted(base), *more = parse_quoted(object);
+    json_auto_t *versions = take_field(more, "secretVersions"),
+                *edit = take_field(more, "edit"), *source = take_field(more, "source");
+    json_object_update_recursive(body, more);
+    json_t *run = json_object_get(body, "run");
+    json_object_set_new(run != NULL ? run : body, "compose",
+                        json_pack("{ss so}", "service", "web", "source",
+                                  source != NULL ? json_incref(source) : json_object()));
+    struct mrt_service deployed = decode_service(body);
+    json_object_update_recursive(body, edit);
+    struct mrt_service service = decode_service(body);
+    mrt_source_seal(service.task, mrt_service_hash(deployed.comparable));
+    release_service(deployed);
+    json_object_set(service.comparable, "secretVersions", versions);
+    return service;
 }
 
 /* "KEY BEFORE>AFTER; KEY" */
@@ -196,44 +193,62 @@ static void check_rows(const struct row *rows, size_t count)
     assert_int_equal(wrong, 0);
 }
 
-static void a_change_is_named_by_its_compose_key(void **state)
+static void the_sources_name_a_change(void **state)
 {
     static const struct row rows[] = {
         {SERVICE, "", "", ""},
+        {SERVICE, USER("1"), USER("2"), "user '1' >'2'"},
+        {SERVICE, "", PUBLISHED "," SOURCE("'ports':['8000:80']"), "ports >['8000:80']"},
+        {SERVICE, "'mayFinish':false," SOURCE("'restart':'unless-stopped'"),
+         "'maxRestarts':3," SOURCE("'restart':'on-failure:3'"),
+         "restart 'unless-stopped' >'on-failure:3'"},
+        {SERVICE, "", "'resourceLimits':{'mem':256}," SOURCE("'mem_limit':'256M'"),
+         "mem_limit >'256M'"},
+        {SERVICE, CHECK("a", 30), CHECK("b", 5) "," SOURCE("'healthcheck.interval':'5s'"),
+         "healthcheck.test 'a' >'b'; healthcheck.interval >'5s'"},
+        {SERVICE, "",
+         "'release':{'deadlineSeconds':9}," SOURCE(
+             "'x-muster.release.deadlineSeconds':null"),
+         "x-muster.release.deadlineSeconds 600 >9"},
+        {SERVICE, "",
+         OPTIONS(OPTION("gpus", "all")) "," SOURCE(
+             "'x-muster.container.docker.parameters.gpus':null"),
+         "x-muster.container.docker.parameters.gpus >['all']"},
+        {JOB, CRON("0 3 * * *"), CRON("0 4 * * *"),
+         "x-muster.schedule '0 3 * * *' >'0 4 * * *'"},
+        {SERVICE, "", "'dockerStop':false", MRT_GENERATED_KEY},
+    };
+    (void)state;
+    check_rows(rows, MU_COUNT_OF(rows));
+}
+
+static void the_definitions_name_what_no_source_has(void **state)
+{
+    static const struct row rows[] = {
         {SERVICE, "'env':{'A':'1','B':'2'}", "'env':{'A':'3','B':'2'}",
          "environment.A '1' >'3'"},
+        {JOB, "", "'run':{'env':{'A':'1'}}", "environment.A >'1'"},
         {SERVICE, "", IMAGE("app:2"), "image 'app' >'app:2'"},
         {SERVICE, BUILT(HEX("11111111")), BUILT(HEX("22222222")), "build"},
         {SERVICE, "", "'args':['serve']", "command >['serve']"},
-        {SERVICE, "", "'args':['-c','x']," OPTIONS(OPTION("entrypoint", "sh")),
-         "entrypoint/command >['sh','-c','x']"},
-        {SERVICE, OPTIONS(OPTION("user", "1")), OPTIONS(OPTION("user", "2")),
-         "user '1' >'2'"},
-        {SERVICE, OPTIONS(OPTION("user", "1")), OPTIONS(OPTION("workdir", "/")),
-         "user '1'; working_dir >'/'"},
-        {SERVICE, "", OPTIONS(OPTION("dns", "127.0.0.11") "," OPTION("dns", "192.0.2.1")),
-         "dns >'192.0.2.1'"},
-        {SERVICE, "", PUBLISHED, "ports >['8000:80']"},
-        {SERVICE, PUBLISHED,
-         "'container':{" PORT_80 "},'expose':[{'port':'tcp-80','as':80},{'port':'tcp-80',"
-         "'host':'a.example','protocol':'http'}]",
-         "ports ['8000:80']; x-muster.expose >[{'port':80,'host':'a.example'}]"},
-        {SERVICE, "", CHECK(30, 30), "healthcheck.test >'true'"},
-        {SERVICE, CHECK(30, 30), CHECK(5, 5), "healthcheck.interval '30s' >'5s'"},
-        {SERVICE, CHECK(30, 30), CHECK(5, 25),
-         "healthcheck.interval '30s' >'5s'; healthcheck.start_period '0s' >'20s'"},
-        {SERVICE, "", "'resourceLimits':{'mem':256}",
-         "deploy.resources.limits.memory 'unlimited' >'256M'"},
+        {SERVICE, "'args':['x']", "'args':['x']," OPTIONS(OPTION("entrypoint", "env")),
+         "entrypoint/command ['x'] >['env','x']"},
+        {SERVICE, "", OPTIONS(OPTION("log-opt", "tag=a")), "logging.options >['tag=a']"},
+        {SERVICE, "", OPTIONS(OPTION("hook", "pre-stop") "," OPTION("hook-arg", "sync")),
+         "pre_stop"},
         {SERVICE, "", "'instances':3", "deploy.replicas 1 >3"},
-        {SERVICE, "", "'mayFinish':false", "restart"},
-        {SERVICE, "", "'dependencies':['/shop/db'],'release':{'before':['shop.migrate']}",
-         "depends_on >['db','migrate']"},
+        {SERVICE, PUBLISHED,
+         PUBLISHED ",'edit':{'expose':[{'port':'tcp-80','as':80,'public':8000},"
+                   "{'port':'tcp-80','host':'a.example'}]}",
+         "x-muster.expose >[{'port':80,'host':'a.example'}]"},
         {SERVICE, "",
          "'fillVolumes':true,'upgradeStrategy':{'minimumHealthCapacity':0,'"
          "maximumOverCapacity':0},'container':{'volumes':["
          "{'containerPath':'data','mode':'RW','persistent':{'size':16}},{'containerPath':"
          "'/data','hostPath':'data','mode':'RW'}]}",
          "volumes >['data:/data']"},
+        {SERVICE, "", "'labels':{'MUSTER_COMPOSE_FILES_1':'abc'}",
+         "files of a bind mount"},
         {SERVICE, "", "'files':[{'path':'/a.conf','mode':'0444','text':'x\\n'}]",
          "file /a.conf ['@@ -1 +1 @@','+x']"},
         {SERVICE, "", STORED_PW ",'secretVersions':{'shop/_deployed/PW':'1'}",
@@ -246,58 +261,38 @@ static void a_change_is_named_by_its_compose_key(void **state)
          "'files':[{'path':'/key','secret':'shop/file-1'}],'secretVersions':{'shop/"
          "file-1':'2'}",
          "file /key"},
-        {JOB, CRON("0 3 * * *"), CRON("0 4 * * *"),
-         "x-muster.schedule '0 3 * * *' >'0 4 * * *'"},
-        {JOB, "", "'run':{'env':{'A':'1'}}", "environment.A >'1'"},
+        {SERVICE, "",
+         "'env':{'X':'a{{stored:A}}{{stored:B}}'},'args':['echo ${MUSTER_VARIABLE_A}']",
+         "command >['echo ${A}']; environment.X >'a${A}${B}'"},
     };
     (void)state;
     check_rows(rows, MU_COUNT_OF(rows));
 }
 
-static void values_are_those_of_the_compose_file(void **state)
+static void a_source_alone_is_no_change(void **state)
 {
     static const struct row rows[] = {
-        {SERVICE, "", PRE_STOP(10, 310), "pre_stop >[{'command':['sync']}]"},
-        {SERVICE, PRE_STOP(10, 310), PRE_STOP(1, 301), "stop_grace_period '10s' >'1s'"},
-        {SERVICE, "",
-         OPTIONS(OPTION("hook", "post-start") "," OPTION("hook-arg", "id") "," OPTION(
-             "hook-user", "1")),
-         "post_start >[{'command':['id'],'user':'1'}]"},
-        {SERVICE, "", OPTIONS(OPTION("tmpfs", "/t")), "tmpfs >'/t'"},
-        {JOB, "'run':{'args':['x']}",
-         "'run':{'args':['x'],'docker':{'parameters':[" OPTION(
-             "cpu-shares", "102") "," OPTION("entrypoint", "env") "]}}",
-         "entrypoint/command ['x'] >['env','x']"},
-        {SERVICE, "'args':['env','x']",
-         "'args':['x']," OPTIONS(OPTION("entrypoint", "env")), "entrypoint"},
-        {SERVICE, "",
-         "'constraints':[['hostname','LIKE','a\\\\.b'],['zone','UNLIKE','c'],['hostname',"
-         "'MAX_PER','2']]",
-         "deploy.placement.constraints >['node.hostname == a.b','node.labels.zone != "
-         "c']; deploy.placement.max_replicas_per_node >2"},
-        {JOB, "",
-         "'run':{'placement':{'constraints':[{'attribute':'hostname','operator':'LIKE','"
-         "value':'a'}]}}",
-         "deploy.placement.constraints >['node.hostname == a']"},
-        {SERVICE, "'quickFailover':true",
-         STRATEGY(0, 0) ",'release':{'onFailure':'pause'}",
-         "deploy.update_config.failure_action 'rollback' >'pause'; "
-         "deploy.update_config.order 'start-first' >'stop-first'"},
-        {SERVICE, "'instances':3", "'instances':3," STRATEGY(1, 0.6667),
-         "deploy.update_config.parallelism"},
-        {SERVICE, STRATEGY(0, 0), "'instances':3," STRATEGY(0.3333, 0),
-         "deploy.replicas 1 >3"},
-        {SERVICE, "", "'release':null",
-         "deploy.update_config.failure_action 'rollback' >'continue'"},
-        {SERVICE, RETRIES(2), RETRIES(4), "healthcheck.retries 3 >5"},
-        {SERVICE, RETRIES(4), RETRIES(1), "healthcheck.retries"},
-        {SERVICE, ALWAYS, "'mayEndAtStart':true,'maxRestarts':3",
-         "restart '(always or unless-stopped)' >'on-failure:3'"},
-        {SERVICE, "", "'maxRestarts':0", "restart >'no'"},
-        {JOB, "", "'run':{'restart':{'policy':'ON_FAILURE'}}", "restart >'on-failure'"},
-        {SERVICE, "",
-         "'env':{'X':'a{{stored:A}}{{stored:B}}'},'args':['echo ${MUSTER_VARIABLE_A}']",
-         "environment.X >'a${A}${B}'; command >['echo ${A}']"},
+        {SERVICE, SOURCE("'restart':'always'"), SOURCE("'restart':'unless-stopped'"), ""},
+        {SERVICE, "'source':null", SOURCE("'restart':'always'"), ""},
+        {SERVICE, SOURCE("'restart':'always'"),
+         "'env':{'A':'1'}," SOURCE("'restart':'unless-stopped'"), "environment.A >'1'"},
+    };
+    (void)state;
+    check_rows(rows, MU_COUNT_OF(rows));
+}
+
+static void without_two_valid_sources_the_fields_name_a_change(void **state)
+{
+    static const struct row rows[] = {
+        {SERVICE, "'source':null", "'env':{'A':'1'}," USER("2"),
+         "environment.A >'1'; container.docker.parameters.user >['2']"},
+        {SERVICE, USER("1") ",'edit':{" OPTIONS(OPTION("user", "7")) "}", USER("2"),
+         "container.docker.parameters.user ['7'] >['2']"},
+        {SERVICE, USER("1"), USER("1") ",'edit':{'resourceLimits':{'mem':256}}",
+         "deploy.resources.limits.memory 'unlimited' >256"},
+        /* These edits leave the source true. */
+        {SERVICE, USER("1") ",'edit':{'instances':3,'env':{'A':'1'}}", USER("2"),
+         "environment.A '1'; deploy.replicas 3 >1; user '1' >'2'"},
     };
     (void)state;
     check_rows(rows, MU_COUNT_OF(rows));
@@ -307,9 +302,9 @@ static void a_new_service_lists_only_what_its_file_says(void **state)
 {
     static const struct row rows[] = {
         {SERVICE, NULL, "", "image >'app'"},
-        {SERVICE, NULL, PUBLISHED "," CHECK(5, 5),
-         "image >'app'; ports >['8000:80']; healthcheck.test >'true'; "
-         "healthcheck.interval >'5s'"},
+        {SERVICE, NULL, PUBLISHED ",'source':null", "image >'app'"},
+        {SERVICE, NULL, PUBLISHED "," SOURCE("'ports':['8000:80']"),
+         "image >'app'; ports >['8000:80']"},
         {JOB, NULL, "'run':{'args':['report']}," CRON("0 3 * * *"),
          "image >'app'; command >['report']; x-muster.schedule >'0 3 * * *'"},
     };
@@ -317,27 +312,33 @@ static void a_new_service_lists_only_what_its_file_says(void **state)
     check_rows(rows, MU_COUNT_OF(rows));
 }
 
-static void a_change_without_a_compose_key_stays_visible(void **state)
+static void a_large_source_is_dropped_and_the_service_is_not(void **state)
 {
-    static const struct row rows[] = {
-        {SERVICE, "", "'release':{'deadlineSeconds':9}",
-         "x-muster.release.deadlineSeconds 600 >9"},
-        {SERVICE, "", OPTIONS(OPTION("gpus", "all")),
-         "x-muster.container.docker.parameters >[{'key':'gpus','value':'all'}]"},
-        {JOB, "", "'run':{'timeLimitSeconds':9}", "x-muster.run.timeLimitSeconds >9"},
-        {SERVICE, "", "'constraints':[['hostname','LIKE','a.*']]",
-         "x-muster.constraints >[['hostname','LIKE','a.*']]"},
-        {SERVICE, "", "'directPeers':false", "x-muster.directPeers true"},
-        {SERVICE, "", "'dockerStop':false", MRT_GENERATED_KEY},
-        {SERVICE, "", "'dockerStop':false,'env':{'A':'1'}",
-         "environment.A >'1'; " MRT_GENERATED_KEY},
-        {SERVICE, "", "'labels':{'MUSTER_COMPOSE_FILES_1':'abc'}",
-         "files of a bind mount"},
-        {SERVICE, OPTIONS(OPTION("user", "1") "," OPTION("tty", "true")),
-         OPTIONS(OPTION("tty", "true") "," OPTION("user", "1")), MRT_GENERATED_KEY},
-    };
     (void)state;
-    check_rows(rows, MU_COUNT_OF(rows));
+    mu_auto_free char *fields = mu_xasprintf(SOURCE("'user':'%*s'"), 16 * 1024, "");
+    struct mrt_service service = read_service(SERVICE, fields);
+    assert_null(mrt_source_open(service.task, mrt_service_hash(service.comparable)));
+    release_service(service);
+}
+
+static void a_record_keeps_the_source_and_its_seal(void **state)
+{
+    (void)state;
+    struct mrt_service job = read_service(JOB, CRON("0 3 * * *")),
+                       copy = read_service(JOB, "'source':null");
+    struct mu_jw w;
+    MU_AUTO_BUF(text, SIZE_MAX);
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    mrt_source_encode(&w, job.task);
+    mu_jw_object_end(&w);
+    json_auto_t *record = json_loads(mu_buf_str(&text), 0, NULL);
+    mrt_source_decode(record, copy.task);
+    json_auto_t *source = mrt_source_open(copy.task, mrt_service_hash(job.comparable));
+    assert_non_null(json_object_get(source, "x-muster.schedule"));
+    assert_null(mrt_source_open(copy.task, mrt_service_hash(copy.comparable)));
+    release_service(job);
+    release_service(copy);
 }
 
 static void passwords_stay_hidden(void **state)
@@ -350,7 +351,7 @@ static void passwords_stay_hidden(void **state)
          "environment.URL >'pg://(hidden)@db'"},
         {SERVICE, "", "'labels':{'token':'word'}", "deploy.labels.token >'(hidden)'"},
         {SERVICE, "", OPTIONS(OPTION("label", "password=word")),
-         "labels >'password=(hidden)'"},
+         "labels >['password=(hidden)']"},
         {SERVICE, "", "'args':['--password','word']," OPTIONS(OPTION("entrypoint", "db")),
          "entrypoint/command >['db','--password','(hidden)']"},
         {SERVICE, "", "'files':[{'path':'/password','text':'word'}]",
@@ -360,25 +361,11 @@ static void passwords_stay_hidden(void **state)
         {SERVICE, "",
          OPTIONS(OPTION("hook", "post-start") "," OPTION("hook-arg", "id") "," OPTION(
              "hook-env", "TOKEN=word")),
-         "post_start >[{'command':['id'],'environment':['TOKEN=(hidden)']}]"},
+         "post_start"},
         {JOB, "", "'run':{'env':{'SECRET':'word'}}", "environment.SECRET >'(hidden)'"},
     };
     (void)state;
     check_rows(rows, MU_COUNT_OF(rows));
-}
-
-static void each_option_of_the_translation_leads_back_to_its_key(void **state)
-{
-    (void)state;
-    for (const struct cmp_key *row = cmp_keys; row < cmp_keys + cmp_key_count; row++) {
-        const char *key = row->path + strlen(CMP_SERVICE);
-        /* `pids_limit` is the other spelling of that key. */
-        if (row->effect == CMP_PARAMETER &&
-            strcmp(key, "deploy.resources.limits.pids") != 0) {
-            assert_non_null(mrt_service_key_of_option(row->text));
-            assert_string_equal(mrt_service_key_of_option(row->text), key);
-        }
-    }
 }
 
 static void a_summary_names_keys_and_no_values(void **state)
@@ -410,12 +397,14 @@ static void a_summary_names_keys_and_no_values(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_change_is_named_by_its_compose_key),
-        cmocka_unit_test(values_are_those_of_the_compose_file),
+        cmocka_unit_test(the_sources_name_a_change),
+        cmocka_unit_test(the_definitions_name_what_no_source_has),
+        cmocka_unit_test(a_source_alone_is_no_change),
+        cmocka_unit_test(without_two_valid_sources_the_fields_name_a_change),
         cmocka_unit_test(a_new_service_lists_only_what_its_file_says),
-        cmocka_unit_test(a_change_without_a_compose_key_stays_visible),
+        cmocka_unit_test(a_large_source_is_dropped_and_the_service_is_not),
+        cmocka_unit_test(a_record_keeps_the_source_and_its_seal),
         cmocka_unit_test(passwords_stay_hidden),
-        cmocka_unit_test(each_option_of_the_translation_leads_back_to_its_key),
         cmocka_unit_test(a_summary_names_keys_and_no_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,6 @@
 #include "base/alloc.h"
 #include "changes.h"
 #include "definitions/app_id.h"
-#include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_service_keys.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/codec_body.h"
@@ -21,7 +20,6 @@
 #include "own_rows.h"
 
 enum { BATCH_JOBS_MAX = 5000 };
-#define COMPARED_JOB_MAX ((size_t)16 * 1024 * 1024)
 
 /* ---- the request ---- */
 
@@ -191,25 +189,12 @@ bool jap_batch_decode_next(struct jap_batch *b)
 
 /* ---- comparing ---- */
 
-static json_t *comparable_job(const struct job *job)
-{
-    struct mu_jw w;
-    MU_AUTO_BUF(text, COMPARED_JOB_MAX);
-    mu_jw_init(&w, &text);
-    mu_jw_object_begin(&w);
-    mrt_job_write(&w, job, true);
-    mu_jw_object_end(&w);
-    json_t *c = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
-    mrt_job_make_comparable(c);
-    return c;
-}
-
 bool jap_jobs_look_the_same(const struct job *a, const struct job *b)
 {
     if (job_same(a, b)) {
         return true;
     }
-    json_auto_t *x = comparable_job(a), *y = comparable_job(b);
+    json_auto_t *x = mrt_job_comparable(a), *y = mrt_job_comparable(b);
     return json_equal(x, y) != 0;
 }
 
@@ -220,7 +205,7 @@ static json_t *comparable_defaults(const char *id)
     json_auto_t *body = json_pack("{s:s, s:{s:s}}", "id", id, "run", "cmd", "true");
     struct job *job =
         mrt_job_decode(&(struct mrt_at){&p, ""}, body, &(struct mrt_job_source){0});
-    json_t *c = comparable_job(job);
+    json_t *c = mrt_job_comparable(job);
     (void)json_object_del(json_object_get(c, "run"), "cmd"); /* it is there */
     job_unref(job);
     mrt_problems_release(&p);
@@ -258,8 +243,8 @@ static void write_batch_item(struct mu_jw *w,
     }
     if (item->given != NULL && item->fate != JAP_STAYS && b->is_dry) {
         json_auto_t *before =
-            is_new ? comparable_defaults(item->id) : comparable_job(item->stored);
-        json_auto_t *after = comparable_job(item->given);
+            is_new ? comparable_defaults(item->id) : mrt_job_comparable(item->stored);
+        json_auto_t *after = mrt_job_comparable(item->given);
         mrt_shown_write(w, shown, before, after, is_new);
         if (plug_is_project_service(item->given->task)) {
             mrt_service_keys_write(

@@ -15,7 +15,9 @@
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_digests.h"
+#include "definitions/changes/codec_service_keys.h"
 #include "definitions/changes/codec_shown.h"
+#include "definitions/changes/codec_source.h"
 #include "endpoints/lookup.h"
 #include "fields/instances.h"
 #include "interfaces/projects.h"
@@ -335,8 +337,24 @@ static void submit_only_owners(struct mrt_batch_app *given, struct mrt_item *ite
     mu_buf_clear(&item->replaced);
 }
 
+/* The scheduler completes a definition, so the seal is that of its dry run. */
+static void seal_source(const struct mu_app *given, const struct mrt_item *item)
+{
+    if (!mrt_source_awaits_seal(given)) {
+        return;
+    }
+    struct json_t *comparable = mrt_comparable_create(item->settled);
+    uint64_t hash = mrt_service_hash(comparable);
+    mrt_configuration_destroy(comparable);
+    mrt_source_seal(given, hash);
+    if (item->fate == MRT_CREATED || item->fate == MRT_UPDATED) {
+        mrt_source_seal(item->settled, hash);
+    }
+}
+
 void mrt_item_confirm(struct mrt_plan *p, struct mrt_item *item)
 {
+    seal_source(p->batch.apps[item - p->items].app, item);
     if (item->fate == MRT_UPDATED && looks_the_same(item->stored, item->settled)) {
         /* A new owner or description is no difference, but it must be stored. */
         if (mu_strings_equal(&item->stored->manual_settings,

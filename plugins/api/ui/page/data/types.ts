@@ -98,6 +98,7 @@ export type JobDefinition = {
       private?: boolean;
       stopsBeforeJobs?: boolean;
       restartsOnlyAsServer?: boolean;
+      source?: Record<string, unknown>;
       derived?: boolean;
       ports?: {
         port: number;
