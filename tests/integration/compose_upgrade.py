@@ -96,6 +96,14 @@ def an_unchanged_file_restarts_nothing(p):
     check(containers(p) == before and p.lines("migrate") == runs, "nothing restarts, and the migration runs as before", p.said)
 
 
+def name_of_a_change(p):
+    """What `compose diff` calls a new grace period of `web`."""
+    p.write("compose.yaml", ORDINARY.replace("  web:\n", "  web:\n    stop_grace_period: 3s\n"))
+    check(p.command(NEW, "compose", "-p", p.name, "diff") == 7, "diff sees the change", p.said)
+    p.write("compose.yaml", ORDINARY)
+    return p.said.split("web: ")[1].split(":")[0]
+
+
 def projects_pass_an_upgrade():
     with old_host() as c, Project("ordinary", c) as ordinary, Project("mounts", c) as mounts:
         mounts.image("probe-settings", "RUN mkdir /conf && touch /conf/default")
@@ -119,6 +127,7 @@ def projects_pass_an_upgrade():
         ordinary.muster = NEW
         ordinary.up("--drop-kept-defaults")  # the older CLI has brought the restarts back
         check(diff(mounts) == 0, "the other project matches its file too", mounts.said)
+        check(name_of_a_change(ordinary) == "taskKillGracePeriodSeconds", "a service without a source names its fields", ordinary.said)
         ordinary.write(".env", "RELEASE=2\n")
         ordinary.up()
         ordinary.wait("web.ready", 2)
@@ -126,6 +135,7 @@ def projects_pass_an_upgrade():
         ordinary.muster = upgrade_kit.OLD
         check(diff(ordinary) == 0, "the older CLI sees no difference", ordinary.said)
         ordinary.muster = NEW
+        check(name_of_a_change(ordinary) == "stop_grace_period", "its first change has stored the source", ordinary.said)
         check(ordinary.command(NEW, "app", "rollback", "ordinary/web") == 0, "the version from before the upgrade is a rollback target", ordinary.said)
         ordinary.write(".env", "RELEASE=1\n")
         check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
