@@ -175,6 +175,41 @@ static int port_in_next(const struct manual_domain *d, int present_port)
     return -1;
 }
 
+/* The web UI adds a port "tcp-NUMBER" for a domain if the file does not declare it. Each
+ * port of the file has an entry with `as`. Returns NULL for all other ports. */
+static const struct mu_app_port_mapping *added_port(const struct mu_app *app, int port)
+{
+    if (port < 0 || (size_t)port >= app->mapping_count) {
+        return NULL;
+    }
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        if (app->exposed[i].as != 0 && plug_exposed_port(app, &app->exposed[i]) == port) {
+            return NULL;
+        }
+    }
+    const struct mu_app_port_mapping *m = &app->mappings[port];
+    mu_auto_free char *name = mu_xasprintf("tcp-%u", m->container_port);
+    return plug_same_text(m->name, name) ? m : NULL;
+}
+
+/* A port that came with the domain stays with it. Returns its index in `next`, or -1. */
+static int keep_added_port(const struct manual_domain *d, int present_port)
+{
+    const struct mu_app_port_mapping *was = added_port(d->change->present, present_port);
+    if (was == NULL || plug_is_volume_owner(d->next) ||
+        (!d->next->is_private && d->next->network_mode != MU_APP_NET_BRIDGE) ||
+        plug_port_find(d->next, was->name) >= 0) {
+        return -1;
+    }
+    struct mu_app_port_mapping *m = mu_app_add_mapping(d->next);
+    m->container_port = was->container_port;
+    m->service_port = was->service_port;
+    m->has_host_port = !d->next->is_private;
+    mu_text_set(&m->protocol, was->protocol);
+    mu_text_set(&m->name, was->name);
+    return (int)d->next->mapping_count - 1;
+}
+
 static bool is_on_port(const struct manual_domain *d, const struct mu_exposed *e)
 {
     return !plug_exposes_udp(e) && plug_exposed_port(d->next, e) == d->port;
@@ -333,6 +368,23 @@ static void remove_domain(struct mu_app *app, size_t at)
     put_options(app, at, plug_site_json(app, at + 1), -1);
 }
 
+/* Added ports are the last ones, so no index changes. */
+static void remove_unused_added_ports(struct mu_app *app)
+{
+    for (int port = (int)app->mapping_count - 1; added_port(app, port) != NULL; port--) {
+        for (size_t i = 0; i < app->exposed_count; i++) {
+            if (plug_exposed_port(app, &app->exposed[i]) == port) {
+                return;
+            }
+        }
+        struct mu_app_port_mapping *m = &app->mappings[--app->mapping_count];
+        free(m->protocol);
+        free(m->name);
+        mu_pairs_release(&m->labels);
+        mu_strings_release(&m->network_names);
+    }
+}
+
 struct mu_app *plug_manual_removed(const struct mu_app *app)
 {
     struct mu_app *copy = mu_app_clone(app);
@@ -345,6 +397,9 @@ struct mu_app *plug_manual_removed(const struct mu_app *app)
         if (name != NULL && is_manual(app, name)) {
             remove_domain(copy, i);
         }
+    }
+    if (copy->exposed_count < app->exposed_count) {
+        remove_unused_added_ports(copy);
     }
     mu_strings_release(&copy->manual_settings);
     return copy;
@@ -386,12 +441,16 @@ static void keep_manual_domain(struct manual_domain *d, struct mu_pairs *out_los
     if (!is_manual(d->change->present, name)) {
         return;
     }
-    d->port = port_in_next(d, plug_exposed_port(d->change->present, d->entry));
+    int present_port = plug_exposed_port(d->change->present, d->entry);
+    d->port = port_in_next(d, present_port);
     if (is_host_claimed(d, d->entry->host)) {
         if (d->change->is_rollback) {
             refresh_domain(d);
         }
         return;
+    }
+    if (d->port < 0) {
+        d->port = keep_added_port(d, present_port);
     }
     const char *obstacle = domain_obstacle(d);
     if (obstacle != NULL) {

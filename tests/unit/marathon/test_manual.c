@@ -23,6 +23,14 @@
 #define DISK(name)                                                                       \
     ",'container':{'type':'MESOS','volumes':[{'containerPath':'" name                    \
     "','mode':'RW','persistent':{'size':9}}]}"
+#define MAPPED(list)                                                                     \
+    COMPOSE "'networks':[{'mode':'container/"                                            \
+            "bridge'}],'container':{'type':'DOCKER','docker':{'image':'x'},'"            \
+            "portMappings':[" list "]}"
+#define OTHER "{'name':'api','containerPort':9,'hostPort':0}"
+#define WITH_80 MAPPED(OTHER ",{'name':'tcp-80','containerPort':80,'hostPort':0}")
+#define ON_80 "{'port':'tcp-80','host':'a.org'}"
+#define DECLARED_80 "{'port':'tcp-80','as':80}"
 #define DB WEB DISK("data")
 #define HOLDER "'labels':{'MUSTER_COMPOSE_HOLDER':'true'},'instances':0" DISK("data")
 #define SAVED(to) ",'backup':{'to':'" to "'}"
@@ -70,6 +78,11 @@ static const struct row {
      WEB EXPOSE(SITE("a.org", ",'protocol':'http2'") "," PLAIN(",'protocol':'http2'")),
      "domain a.org", NULL},
     {"the port goes", WEB, WEB EXPOSE(A), API, API, NULL, "domain a.org"},
+    {"a port that came with the domain stays", MAPPED(OTHER), WITH_80 EXPOSE(ON_80),
+     MAPPED(OTHER), WITH_80 EXPOSE(ON_80), "domain a.org", NULL},
+    {"the file's port of that name goes", WITH_80 EXPOSE(DECLARED_80),
+     WITH_80 EXPOSE(DECLARED_80 "," ON_80), MAPPED(OTHER), MAPPED(OTHER), NULL,
+     "domain a.org"},
     {"the port becomes plain TCP", WEB, WEB EXPOSE(A),
      WEB EXPOSE(PLAIN(",'public':81,'protocol':'tcp'")),
      WEB EXPOSE(PLAIN(",'public':81,'protocol':'tcp'")), NULL, "domain a.org"},
