@@ -200,7 +200,7 @@ def look_and_roll_back(day):
     line = "Release 6 of the project notes has failed, and was rolled back. Commit f30fb4b: Read the new settings"
     wait(lambda: line in (entry["text"] for entry in day.p.c.get("/muster/timeline?app=/notes")["entries"]), "the history has the release")
     day.run("muster compose rollback 2")
-    wait(lambda: "Release 7 of the project notes has succeeded" in str(day.p.c.get("/muster/timeline?app=/notes")), "the history has the rollback")
+    wait(lambda: "Release 7 of the project notes was deployed" in str(day.p.c.get("/muster/timeline?app=/notes")), "the history has the rollback")
     history = "\n".join(entry["text"] for entry in day.p.c.get("/muster/timeline?app=/notes")["entries"])
     check(not any(re.search(pattern, history) for pattern in INTERNAL_NAMES.values()), "the history has no internal names", history)
     day.run("muster compose ps -a")

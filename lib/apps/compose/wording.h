@@ -65,7 +65,14 @@ static inline const char *plug_app_name(const struct mu_app *app)
                : app->id + plug_project_len(app) + 1;
 }
 
-/* The same for the app `id`, in a sentence about `app`, which may be NULL. */
+/* "service" or "app". `app` may be NULL. */
+static inline const char *plug_app_noun(const struct mu_app *app)
+{
+    return plug_has_project(app) ? "service" : "app";
+}
+
+/* The same as plug_app_name() for the app `id`, in a sentence about `app`, which may be
+ * NULL. */
 static inline const char *plug_name_beside(const struct mu_app *app, const char *id)
 {
     if (!plug_is_in_project_of(app, id)) {
@@ -81,6 +88,16 @@ static inline struct plug_phrase plug_app_title(const struct mu_app *app)
         return plug_phrase_format("%s", app->id);
     }
     return plug_phrase_format("%s of the project %.*s", plug_app_name(app),
+                              plug_project_len(app) - 1, app->id + 1);
+}
+
+/* The same where the owner of volumes is meant, because no user has named a holder. */
+static inline struct plug_phrase plug_owner_title(const struct mu_app *app)
+{
+    if (!app->holds_only || !plug_has_project(app)) {
+        return plug_app_title(app);
+    }
+    return plug_phrase_format("the shared volumes of the project %.*s",
                               plug_project_len(app) - 1, app->id + 1);
 }
 

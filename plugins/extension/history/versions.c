@@ -126,6 +126,10 @@ record_change(struct hst *h, const struct version *v, const struct version *old)
     if (is_rollback) {
         hst_record(&h->worker, &e, "%s was rolled back%s%s.", title.s,
                    old->is_automatic ? " automatically" : "", names);
+    } else if (is_scaled && count <= 1 && plug_has_project(a) &&
+               (a->instances == 0 || old->app->instances == 0)) {
+        hst_record(&h->worker, &e, "%s was %s.", title.s,
+                   a->instances == 0 ? "stopped" : "started");
     } else if (is_scaled && count <= 1) {
         hst_record(&h->worker, &e, "%s was scaled from %u to %u.", title.s,
                    old->app->instances, a->instances);
@@ -167,6 +171,12 @@ static void record_outcome(struct hst *h, const struct version *v, int64_t ended
     e.at_ms = ended_ms > e.at_ms ? ended_ms : e.at_ms;
     e.state = state;
     e.is_bad = v->release == MU_RELEASE_FAILED;
+    /* A service can still fail its release, by crashing soon after its deployment. */
+    if (plug_has_project(v->app) && v->release == MU_RELEASE_SUCCEEDED) {
+        hst_record(&h->worker, &e, "%s was deployed.%s", plug_app_title(v->app).s,
+                   evidence);
+        return;
+    }
     /* A project counts its releases, so the version of its service would mislead. */
     const struct plug_phrase subject =
         plug_has_project(v->app)

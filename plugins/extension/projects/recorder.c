@@ -1,6 +1,8 @@
 /* See recorder.h. */
 #include "recorder.h"
 
+#include <muster/notices.h>
+
 #include "codec_records.h"
 #include "images/users.h"
 #include "kit/texts.h"
@@ -500,12 +502,37 @@ static bool was_completed_later(const struct prj_survey *s, const struct prj_rel
     return was && has_later;
 }
 
+bool prj_has_origins(const struct prj_book *b)
+{
+    bool has_origin = false;
+    for (size_t i = 0; i < b->members.count; i++) {
+        has_origin |= b->members.v[i].origin != NULL;
+    }
+    return has_origin;
+}
+
+void prj_tell_late_failure(struct prj *p,
+                           const struct prj_project *j,
+                           const struct prj_release *r)
+{
+    if (r->outcome != PRJ_FLAWED || !prj_has_origins(&j->book)) {
+        return;
+    }
+    mu_auto_free char *text =
+        mu_xasprintf("Release %u of the project %s has failed after its deployment.",
+                     r->number, j->id + 1);
+    const struct mu_notice notice = {sizeof(notice), "change", text, j->id,
+                                     .principal = r->author};
+    mu_notice_tell(p->host, &notice);
+}
+
 static void settle_outcomes(const struct recording *w)
 {
     struct prj_project *j = w->j;
     for (size_t i = 0; i < j->book.releases.count; i++) {
         struct prj_release *r = &j->book.releases.v[i];
         bool was_open = r->outcome == PRJ_RUNNING || r->outcome == PRJ_PAUSED;
+        bool had_succeeded = r->outcome == PRJ_SUCCEEDED;
         if (was_open) {
             judge_release(w, r);
             end_cancelled_removal(&j->book, r);
@@ -516,6 +543,9 @@ static void settle_outcomes(const struct recording *w)
         /* No event reports a late crash, so the next release may be the first look. */
         if (was_open || r->number + 1 >= j->book.last_number) {
             find_unready_apps(&j->survey, r);
+        }
+        if (had_succeeded) {
+            prj_tell_late_failure(w->p, j, r);
         }
     }
 }

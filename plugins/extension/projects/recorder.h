@@ -10,4 +10,13 @@
  * Errors: those of the store and of prj_survey_take(). */
 int prj_catch_up(struct prj *p, struct prj_project *j);
 
+/* Only the services of a Compose project have origins. */
+bool prj_has_origins(const struct prj_book *b);
+
+/* Call this for a release that had succeeded. If it has become flawed, the history gets
+ * that result too. */
+void prj_tell_late_failure(struct prj *p,
+                           const struct prj_project *j,
+                           const struct prj_release *r);
+
 #endif

@@ -125,7 +125,6 @@ static struct prj_release *find_release_of(const struct rel_record *r,
     return NULL;
 }
 
-/* Only the services of a Compose project have origins. */
 static bool is_own_compose_release(const struct rel_record *r,
                                    const struct prj_project *j)
 {
@@ -136,11 +135,7 @@ static bool is_own_compose_release(const struct rel_record *r,
                 : NULL;
         return plug_same_text(project, j->id);
     }
-    bool has_origin = false;
-    for (size_t i = 0; i < j->book.members.count; i++) {
-        has_origin |= j->book.members.v[i].origin != NULL;
-    }
-    return has_origin && plug_same_text(r->label.project, j->id);
+    return prj_has_origins(&j->book) && plug_same_text(r->label.project, j->id);
 }
 
 /* The history has a line for each service. This one adds the number and the commit. */
@@ -148,7 +143,7 @@ static void tell_history_of_release(const struct rel_record *r,
                                     const struct prj_project *j)
 {
     static const char *const outcomes[REL_RESULT_COUNT] = {
-        [REL_SUCCEEDED] = "has succeeded",
+        [REL_SUCCEEDED] = "was deployed", /* see prj_tell_late_failure() */
         [REL_FAILED] = "has failed",
         [REL_ROLLED_BACK] = "has failed, and was rolled back",
         [REL_REPLACED] = "was replaced by a later change"};
@@ -197,6 +192,20 @@ void rel_booking_finish(const struct rel_record *r)
     rel_booking_update(r, finish_in_book);
 }
 
+static void amend_release(struct prj *p,
+                          struct prj_project *j,
+                          struct prj_release *release,
+                          rel_release_cb cb,
+                          void *arg)
+{
+    bool had_succeeded = release->outcome == PRJ_SUCCEEDED;
+    cb(arg, &j->book, release);
+    prj_records_write(p, j, NULL);
+    if (had_succeeded) {
+        prj_tell_late_failure(p, j, release);
+    }
+}
+
 void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, void *arg)
 {
     mu_omap_foreach (e, &r->p->projects) {
@@ -207,8 +216,7 @@ void rel_booking_each_release(const struct rel_record *r, rel_release_cb cb, voi
         }
         struct prj_release *release = find_release_of(r, &j->book);
         if (release != NULL) {
-            cb(arg, &j->book, release);
-            prj_records_write(r->p, j, NULL);
+            amend_release(r->p, j, release, cb, arg);
         }
     }
 }
@@ -229,8 +237,7 @@ bool rel_booking_each_of_deployment(struct prj *p,
             struct prj_release *release = &j->book.releases.v[i];
             if (plug_same_text(release->deployment, deployment) &&
                 plug_same_text(release->author, author)) {
-                cb(arg, &j->book, release);
-                prj_records_write(p, j, NULL);
+                amend_release(p, j, release, cb, arg);
                 has_any = true;
             }
         }
