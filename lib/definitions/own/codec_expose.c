@@ -422,7 +422,7 @@ static void check_earlier(const struct mrt_at *in,
         mrt_refuse(in, "public", "an earlier entry has the same number");
     }
     if (has_route) {
-        mrt_refuse(in, "host", "an earlier entry has the same host and path");
+        mrt_refuse(in, "host", "is already in use, with the same path");
     }
     /* A gateway has one protocol for a port. */
     struct plug_exposure all = plug_exposure_of(app, (size_t)plug_exposed_port(app, e));

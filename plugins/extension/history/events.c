@@ -301,9 +301,8 @@ static void name_by_app(void *arg, const void *row)
     if (len > 0 && n->volume_id != NULL) {
         mu_auto_free char *name = plug_volume_name(app, n->path);
         n->title = plug_format("%.*s:%s", len, app->id + 1, name);
-    } else if (len > 0 && app->holds_only) {
-        n->title =
-            plug_format("the shared volumes of the project %.*s", len, app->id + 1);
+    } else if (len > 0) {
+        n->title = mu_xstrdup(plug_owner_title(app).s);
     }
 }
 

@@ -61,8 +61,9 @@ static void on_crowded(void *arg, const struct crowded_app *app)
     if (++a->count <= CROWDED_APPS_MAX) {
         mu_auto_free char *text = mu_xasprintf(
             "all %" PRIu32
-            " instances of %s run on %s, so the app is down if that host fails. %s",
-            app->def->instances, plug_app_title(app->def).s, app->host, remedy);
+            " instances of %s run on %s, so the %s is down if that host fails. %s",
+            app->def->instances, plug_app_title(app->def).s, app->host,
+            plug_app_noun(app->def), remedy);
         give_advice(a, text);
     }
 }

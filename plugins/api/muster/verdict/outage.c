@@ -232,8 +232,8 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
     } else {
         (void)mu_buf_printf(out,
                             ". Bring %s back. If that host is off for good, 'muster "
-                            "node remove %s' lets the app start elsewhere",
-                            host, host);
+                            "node remove %s' lets the %s start elsewhere",
+                            host, host, plug_app_noun(f->row->app));
     }
 }
 

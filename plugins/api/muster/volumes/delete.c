@@ -117,9 +117,9 @@ void mst_on_volume_delete(void *arg,
     } else if (v->state == MST_DROPPED && strcmp(req->params[0], v->id) == 0) {
         submit_wipe(m, x, v->id);
     } else if (v->is_used) {
-        mst_refuse(m, x, 409, "A task uses the volume. %s",
+        mst_refuse(m, x, 409, "The volume is in use. %s",
                    v->state < MST_KEPT
-                       ? "Scale the app down first, or use 'muster task kill --wipe'."
+                       ? "Stop its instance first, or use 'muster task kill --wipe'."
                        : "Stop the task first.");
     } else if (v->state < MST_KEPT) {
         wipe(m, x, &all, v, req->params[0]);

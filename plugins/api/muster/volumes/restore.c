@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose/wording.h"
 #include "apps/compose_service.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
@@ -206,10 +207,11 @@ static bool check_kept(const struct restore *r)
         mst_refuse(
             r->m, r->x, 409,
             "The restore would replace the volume %s on %s. %s To give that data up, "
-            "scale the app to 0 and delete the volume first.",
+            "stop the %s and delete the volume first.",
             v->id, v->host,
             agent.is_known ? agent.why_not
-                           : "Its agent is not connected, and may not keep the data.");
+                           : "Its agent is not connected, and may not keep the data.",
+            plug_app_noun(r->app));
     }
     return agent.ms > 0;
 }

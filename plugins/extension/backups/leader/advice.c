@@ -82,8 +82,8 @@ void bk_advice_tell(const struct bk_env *env, const struct mu_problem_reader *re
         (void)mu_buf_printf(&names, " and %zu more", u.count - ADVISED_APPS_MAX);
     }
     mu_auto_free char *text =
-        mu_xasprintf("%s %s data and no backup. Add 'backup: {to: %s}' to the app, or to "
-                     "the 'x-muster' of its service",
+        mu_xasprintf("%s %s data and no backup. Add 'backup: {to: %s}' to 'x-muster' in "
+                     "a Compose file, or to a JSON definition",
                      mu_buf_str(&names), u.count == 1 ? "has" : "have", target);
     reader->tell(reader->arg,
                  &(struct mu_finding){.key = "advice/no-backup", .text = text}, NULL);

@@ -276,13 +276,15 @@ static bool plan_volume(const struct bk_env *env,
     if (strncmp(r->dump, name, len) == 0 && r->dump[len] == '/') {
         bk_remark(
             r->record,
-            "only the dump '%s%s' is restored, and the app must load it. The rest of "
+            "only the dump '%s%s' is restored, and the database must load it. The rest "
+            "of "
             "its volume %s",
             shown, r->dump + len,
-            has_files ? "stays as it is, so the app starts with its present data. If it "
-                        "loads a dump only into an empty volume, remove its files, or "
-                        "restore with --empty-rest, which empties all else"
-                      : "is empty");
+            has_files
+                ? "stays as it is, so the instance starts with its present data. If it "
+                  "loads a dump only into an empty volume, remove its files, or "
+                  "restore with --empty-rest, which empties all else"
+                : "is empty");
         return has_files;
     }
     return false;

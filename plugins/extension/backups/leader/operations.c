@@ -3,6 +3,7 @@
 
 #include <muster/notices.h>
 
+#include "apps/compose/wording.h"
 #include "apps/moves.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
@@ -58,7 +59,8 @@ static const char *fault_text(const struct bk_operation *o)
     case BK_PAUSE_TOO_LONG:
         return "the stop and the last copy took longer than backup.maxPauseSeconds";
     case BK_NEVER_QUIET:
-        return "a task or a job that uses the volumes did not stop within 15 minutes";
+        return "an instance or a job that uses the volumes did not stop within 15 "
+               "minutes";
     case BK_HOST_AWAY:
         return "a host lost its connection to the master";
     case BK_TOO_OFTEN:
@@ -66,10 +68,10 @@ static const char *fault_text(const struct bk_operation *o)
     case BK_WENT_BACK:
         return "the instance has not started on the new host, and has returned";
     case BK_BORROWER_DOWN:
-        return "the volumes have moved, but an app that shares them has not started";
+        return "the volumes have moved, but an instance that shares them has not started";
     case BK_NOT_STARTED:
         return "the instance has its new data, but has not started with it. It is not "
-               "rolled back automatically. See 'muster app why'";
+               "rolled back automatically. See 'muster status'";
     }
     return NULL;
 }
@@ -186,7 +188,7 @@ static bool has_turn(const struct bk_operation *o)
     const json_t *r = o->record;
     if (awaits_watch(o)) {
         plug_set(o->facts, FACTS.note,
-                 json_string("it waits until the watch of the app's release is over"));
+                 json_string("it waits until the watch of the release is over"));
         return false;
     }
     mu_list_each (struct bk_operation, other, &o->env->leader->operations, link) {
@@ -398,9 +400,12 @@ static void tell_end(const struct bk_operation *o)
     const char *app = plug_get_text(o->record, OPERATION.app);
     /* The reason of a step may quote a user's command. */
     bool has_reason = !is_ok && o->machine.fault != BK_STEP_FAILED;
+    struct mu_app *owner = bk_app(o->env, app);
     mu_auto_free char *text = mu_xasprintf(
-        "The %s of %s %s%s%s.", noun_of(o), app, is_ok ? "is done" : "has failed",
+        "The %s of %s %s%s%s.", noun_of(o),
+        owner != NULL ? plug_owner_title(owner).s : app, is_ok ? "is done" : "has failed",
         has_reason ? ": " : "", has_reason ? fault_text(o) : "");
+    mu_app_unref(owner);
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     struct mu_notice n = {sizeof(n), "backup", text, app, .command = command};
     n.is_urgent = is_routine && !json_is_false(plug_get(before, OUTCOME.ok)) &&

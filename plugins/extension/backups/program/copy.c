@@ -295,7 +295,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     }
     if (rc == 0 && !is_last) {
         child_note("copying",
-                   "copies the volume '%s' (%" PRIu64 " MB) while the app runs",
+                   "copies the volume '%s' (%" PRIu64 " MB) while it is in use",
                    plug_get_text(volume, VOLUME.name), c.disk_bytes >> 20);
     }
     if (rc == 0 && to[0] == '\0') {

@@ -274,12 +274,12 @@ int freeze_during(const json_t *order,
     }
     int rc = freeze_all(plug_get(order, ORDER.users), record, until_ms, err);
     if (rc == 0) {
-        child_note("paused", "copies the last changes while the app is frozen");
+        child_note("paused", "copies the last changes while the instance is frozen");
         rc = work(order, err);
     }
     if (child_now_ms() >= until_ms) {
         rc = mu_fail(err, -ETIMEDOUT,
-                     "the copy needs a pause of more than %g s, so the app goes on. "
+                     "the copy needs a pause of more than %g s, so the instance goes on. "
                      "Raise maxPauseSeconds",
                      (double)limit_ms / 1000);
     } else if (child_is_cancelled()) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/compose/wording.h"
 #include "base/alloc.h"
 #include "launch/drained.h"
 #include "launch/ports.h"
@@ -189,8 +190,13 @@ static const struct sched_task *find_own_holder(const struct sched_agent *agent,
 /* An update that starts new instances first would wait for ever. */
 static void put_own_instance(const struct sched_task *t, struct mu_buf *out)
 {
+    const char *noun = plug_app_noun(t->app->launch.def);
     if (t->kill != KILL_NONE) {
-        (void)mu_buf_puts(out, "; an instance of this app has it, and is ending");
+        (void)mu_buf_printf(out, "; an instance of this %s has it, and is ending", noun);
+    } else if (t->is_old && plug_has_project(t->app->launch.def)) {
+        (void)mu_buf_puts(
+            out, "; an old instance of this service has it. To let old instances stop "
+                 "first, set 'order: stop-first' in 'deploy.update_config'");
     } else if (t->is_old) {
         (void)mu_buf_printf(out,
                             "; an old instance of this app has it. To let old instances "
@@ -198,9 +204,10 @@ static void put_own_instance(const struct sched_task *t, struct mu_buf *out)
                             "{\"minimumHealthCapacity\": %s, \"maximumOverCapacity\": 0}",
                             t->app->launch.def->instances > 1 ? "0.5" : "0");
     } else {
-        (void)mu_buf_puts(out,
-                          "; another instance of this app has it. Add a host, or let "
-                          "Muster choose the host's port and use \"expose\"");
+        (void)mu_buf_printf(out,
+                            "; another instance of this %s has it. Add a host, or let "
+                            "Muster choose the host's port and use \"expose\"",
+                            noun);
     }
 }
 

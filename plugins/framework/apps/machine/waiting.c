@@ -367,8 +367,8 @@ static bool put_tie(const struct scheduler *s,
     }
     const char *refusal = needs_refusal(&a->launch);
     if (plug_is_in_project_of(def, h->app_id)) {
-        (void)mu_buf_printf(out,
-                            "the app must be on %s, which has its volumes: ", h->host);
+        (void)mu_buf_printf(
+            out, "the service must be on %s, which has its volumes: ", h->host);
     } else {
         (void)mu_buf_printf(out, "the app must be on %s, which has the volumes of %s: ",
                             h->host, h->app_id);
@@ -478,10 +478,13 @@ void waiting_put_launch(const struct scheduler *s,
                put_tie(s, a, now_ms, out)) {
         return;
     } else if (vacancies_keep_waiting(s, a)) {
-        (void)mu_buf_puts(out, "the free capacity is held for another app's replacement");
+        (void)mu_buf_printf(out, "the free capacity is held for another %s's replacement",
+                            plug_app_noun(a->launch.def));
     } else if (a->launch.spread.passed_in > 0 && spread_is_waiting(a, now_ms)) {
-        (void)mu_buf_puts(out, "the launch waits up to 1 s for an offer of a host with "
-                               "fewer instances of the app");
+        (void)mu_buf_printf(out,
+                            "the launch waits up to 1 s for an offer of a host with "
+                            "fewer instances of the %s",
+                            plug_app_noun(a->launch.def));
     } else if (slots_find_vacant(a) != NULL) {
         put_vacancy(s, a, out);
     } else {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose/wording.h"
 #include "machine/deployments/changes.h"
 #include "machine/homes/lending.h"
 #include "machine/machine.h"
@@ -42,18 +43,33 @@ static const char *find_borrower(const struct scheduler *s,
     return NULL;
 }
 
-/* The user may not be allowed to see the borrower. */
-static int refuse_lender(int code,
+/* The user may not be allowed to see the borrower. Nobody has named the holder of a
+ * Compose project, so the refusal names only the project. */
+static int refuse_lender(const struct scheduler *s,
+                         int code,
                          const char *lender,
                          const char *borrower,
                          const char *consequence,
                          struct outcome *o)
 {
+    const struct mu_app *owner = app_definition(s, lender),
+                        *user = app_definition(s, borrower);
+    struct plug_phrase of = plug_phrase_format("%s", lender);
+    if (plug_has_project(owner)) {
+        of = owner->holds_only
+                 ? plug_phrase_format("the project %.*s", plug_project_len(owner) - 1,
+                                      lender + 1)
+                 : plug_app_title(owner);
+    }
     o->other.id = borrower;
     (void)snprintf(o->other.without, sizeof(o->other.without),
-                   "Another app uses a volume of %.100s, so %s", lender, consequence);
-    return mu_fail(&o->err, code, "%.100s uses a volume of %.100s, so %s", borrower,
-                   lender, consequence);
+                   "Another %s uses a volume of %.100s, so %s", plug_app_noun(owner),
+                   of.s, consequence);
+    return mu_fail(&o->err, code, "%.100s uses a volume of %.100s, so %s",
+                   user != NULL && plug_is_in_project_of(owner, borrower)
+                       ? plug_app_name(user)
+                       : borrower,
+                   of.s, consequence);
 }
 
 static int check_lender(const struct scheduler *s,
@@ -67,10 +83,10 @@ static int check_lender(const struct scheduler *s,
     const char *borrower = find_borrower(s, p, c->app_id, NULL);
     if (borrower != NULL && (c->to == NULL || c->to->instances > 1)) {
         o->path = c->to == NULL ? "/id" : "/instances";
-        return refuse_lender(MU_E_INVALID, c->app_id, borrower,
-                             c->to == NULL ? "it cannot be deleted. Change or delete the "
-                                             "app that uses the volume first."
-                                           : "it cannot have more than one instance.",
+        return refuse_lender(s, MU_E_INVALID, c->app_id, borrower,
+                             c->to == NULL
+                                 ? "it cannot be deleted. Remove that mount first."
+                                 : "it cannot have more than one instance.",
                              o);
     }
     /* A cancellation may drop a volume, which borrowers can still use. */
@@ -84,8 +100,8 @@ static int check_lender(const struct scheduler *s,
         if (user != NULL) {
             o->path = "/container/volumes";
             return refuse_lender(
-                MU_E_INVALID, c->app_id, user,
-                "that volume cannot be dropped. Change the app that uses it first.", o);
+                s, MU_E_INVALID, c->app_id, user,
+                "that volume cannot be dropped. Remove that mount first.", o);
         }
     }
     return 0;
@@ -185,11 +201,10 @@ int borrow_check_unused(const struct scheduler *s,
                         struct outcome *o)
 {
     const char *borrower = find_borrower(s, NULL, lender, volume);
-    return borrower == NULL ? 0
-                            : refuse_lender(MU_E_CONFLICT, lender, borrower,
-                                            "its data cannot be deleted. Change or "
-                                            "delete the app that uses the volume first.",
-                                            o);
+    return borrower == NULL
+               ? 0
+               : refuse_lender(s, MU_E_CONFLICT, lender, borrower,
+                               "its data cannot be deleted. Remove that mount first.", o);
 }
 
 int borrow_check_given_up(const struct scheduler *s,
@@ -213,10 +228,13 @@ int borrow_check_given_up(const struct scheduler *s,
         mu_omap_foreach (e, &s->borrowers) {
             const struct sched_app *a = app_get(s, e->key);
             if (plug_borrows_from(a->def, h->app_id, NULL) && a->tasks.count > 0) {
-                return refuse_lender(MU_E_CONFLICT, h->app_id, a->id,
-                                     "its data cannot be replaced. Stop it first, with "
-                                     "'muster compose stop' or by scaling it to 0.",
-                                     o);
+                return refuse_lender(
+                    s, MU_E_CONFLICT, h->app_id, a->id,
+                    plug_has_project(a->def)
+                        ? "its data cannot be replaced. Stop the service first."
+                        : "its data cannot be replaced. Scale the app that uses the "
+                          "volume to 0 first.",
+                    o);
             }
         }
     }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "apps/app_failover.h"
+#include "apps/compose/wording.h"
 #include "apps/prepared_view.h"
 #include "base/alloc.h"
 #include "containers/images/pins.h"
@@ -492,12 +493,13 @@ int ahead_fetch_for_move(struct scheduler *s,
         return 0;
     }
     if (p->failure != NULL) {
-        (void)mu_buf_printf(why, "%s cannot fetch the app: %s", p->host, p->failure);
+        (void)mu_buf_printf(why, "%s cannot fetch the %s: %s", p->host,
+                            plug_app_noun(g.def), p->failure);
         preparation_free(s, p);
         return MU_E_CONFLICT;
     }
     keep_preparing(s, p, g.def);
-    (void)mu_buf_printf(why, "the app runs while %s is %s", p->host,
+    (void)mu_buf_printf(why, "the %s runs while %s is %s", plug_app_noun(g.def), p->host,
                         p->doing != NULL ? p->doing : "fetching its image or files");
     return -EINPROGRESS;
 }

@@ -5,6 +5,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/compose/volumes.h"
+#include "apps/compose/wording.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/reservation.h"
@@ -97,21 +98,30 @@ const struct sched_home *lending_find(const struct scheduler *s,
         const char *text = obstacle(s, &b, &h);
         if (text != NULL) {
             mu_auto_free char *name = plug_volume_name(def, b.volume);
-            (void)mu_buf_printf(why, "the app waits for the volume '%s' of %s, which %s",
-                                name, b.lender, text);
+            const struct mu_app *lender = app_definition(s, b.lender);
+            if (plug_has_project(lender) && lender->holds_only) {
+                (void)mu_buf_printf(
+                    why, "the %s waits for the volume '%s' of its project, which %s",
+                    plug_app_noun(def), name, text);
+            } else {
+                (void)mu_buf_printf(why,
+                                    "the %s waits for the volume '%s' of %s, which %s",
+                                    plug_app_noun(def), name, b.lender, text);
+            }
             return NULL;
         }
         if (h->pause.phrase != NULL) {
             mu_auto_free char *name = plug_volume_name(def, b.volume);
-            (void)mu_buf_printf(why, "the app uses the volume '%s', and waits for %s",
-                                name, h->pause.phrase);
+            (void)mu_buf_printf(why, "the %s uses the volume '%s', and waits for %s",
+                                plug_app_noun(def), name, h->pause.phrase);
             return NULL;
         }
         if (site != NULL && are_apart(site, h)) {
             (void)mu_buf_printf(why,
-                                "the app uses volumes of %s on %s and of %s on %s, but "
+                                "the %s uses volumes of %s on %s and of %s on %s, but "
                                 "they must be on one host",
-                                site->app_id, site->host, h->app_id, h->host);
+                                plug_app_noun(def), site->app_id, site->host, h->app_id,
+                                h->host);
             return NULL;
         }
         site = h;
@@ -125,8 +135,8 @@ const struct sched_home *lending_find(const struct scheduler *s,
         if (h->is_wanted && home_may_have_data(h) && are_apart(site, h) &&
             strcmp(site->host, h->host) != 0) {
             (void)mu_buf_printf(
-                why, "the app has its own volumes on %s, but uses those of %s on %s",
-                h->host, site->app_id, site->host);
+                why, "the %s has its own volumes on %s, but uses those of %s on %s",
+                plug_app_noun(def), h->host, site->app_id, site->host);
             return NULL;
         }
     }

@@ -1,6 +1,7 @@
 /* See partners.h. */
 #include "machine/launch/partners.h"
 
+#include "apps/compose/wording.h"
 #include "containers/partners.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
@@ -90,12 +91,13 @@ bool partners_put_waiting(const struct scheduler *s,
     const struct sched_task *t = partners_find(s, def, NULL);
     if (t == NULL) {
         (void)mu_buf_printf(out,
-                            "the app waits for a running instance of '%s' that shares "
+                            "the %s waits for a running instance of '%s' that shares "
                             "its namespaces with it",
-                            name);
+                            plug_app_noun(def), name);
     } else {
         (void)mu_buf_printf(
-            out, "the app must be on %s, beside '%s': %s", t->host->name, name,
+            out, "the %s must be on %s, beside '%s': %s", plug_app_noun(def),
+            t->host->name, name,
             refusal[0] != '\0' ? refusal : "there is no fitting offer of this host");
     }
     return true;
