@@ -35,9 +35,11 @@ const tests: Tests<Cluster> = [
   ["an empty cluster says what to do next", async ({ cluster, page }) => {
     const session = page.waitForResponse((one) => one.url().endsWith("/muster/session"));
     await page.goto(cluster.url);
-    await page.getByRole("heading", { name: "No apps yet" }).waitFor();
+    await page.getByRole("heading", { name: "No projects yet" }).waitFor();
+    await page.getByText("muster compose up -d").waitFor();
     assert.deepEqual(await (await session).json(), { principal: null }, "nobody has to sign in");
-    assert.equal(new URL(page.url()).pathname, "/ui/");
+    await page.getByRole("link", { name: "Go to Apps" }).click();
+    await page.getByRole("heading", { name: "No apps yet" }).waitFor();
   }],
 
   ["an app is created in the form, and its output appears", async ({ page }) => {

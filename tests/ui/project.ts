@@ -192,7 +192,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByRole("heading", { name: "shop Certificate error" }).waitFor();
     await page.locator(".certificates").getByText("failing").waitFor();
     await checkAccess(page, "project-deployer");
-    await page.getByRole("link", { name: "Apps", exact: true }).click();
+    await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Services" }).click();
     await page.getByRole("row", { name: /web.*Certificate error/ }).waitFor();
     await page.getByRole("alert").getByText("shop.example.org").first().waitFor();
     await checkAccess(page, "apps");
@@ -255,9 +255,9 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
   ["the history has sentences, and the cluster names the command for a new host", async ({ cluster, page }) => {
     await cluster.ask("DELETE", "/muster/alerts/mutes/shop%2Fdb");
     await tab(page, "History").click();
-    await page.getByText("The alerts of db were unmuted.").waitFor();
+    await page.getByText("The alerts of db of the project shop were unmuted.").waitFor();
     const history = await textOf(cluster, "/muster/timeline?limit=1000");
-    assert.match(history, /A restore of \/shop\/db was asked for/);
+    assert.match(history, /A restore of db of the project shop was asked for/);
     assert.equal(/The request [^"]*/.exec(history)?.[0], undefined);
     await openAs(cluster, page, "admin", cluster.password);
     await page.getByRole("link", { name: "Cluster", exact: true }).click();

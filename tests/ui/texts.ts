@@ -20,6 +20,7 @@ import { splitAtRuns } from "../../plugins/api/ui/page/text/wording";
 import { bytesUsage, cpuUsage } from "../../plugins/api/ui/page/text/usage";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withoutTimes, withText } from "../../plugins/api/ui/page/text/output";
+import { learnCompose, terms } from "../../plugins/api/ui/page/text/compose";
 import { conditionOf, releaseOf, withServiceNames } from "../../plugins/api/ui/page/text/projects";
 import { canPromote } from "../../plugins/api/ui/page/text/releases";
 import { secretName, secretTitle, trimmedValue, variableProblem } from "../../plugins/api/ui/page/text/secrets";
@@ -196,7 +197,12 @@ export const texts: [string, () => void][] = [
     const project = { id: "/shop", apps: [{ id: "/shop/web" }], jobs: [{ id: "shop.migrate" }] };
     assert.equal(withServiceNames(project, "/shop/web: waits for the job shop.migrate."), "web: waits for the job migrate.");
     assert.deepEqual(["web: it waits", "memory: too little"].map((text) => withServiceNames(project, sentence(text))), ["web: it waits.", "Memory: too little."]);
-    assert.equal(withServiceNames({ ...project, apps: [{ id: "/shop/my-app", service: "my_app" }] }, "/shop/my-app waits."), "my_app waits.");
+    learnCompose(new Map([["/shop/my-app", "my_app"], ["/shop/my-job", "my_job"], ["/shop/volumes", ""]]), true);
+    const ids = "/shop/my-app waits for shop.my-job, my-app.8f2c1a and /shop/volumes.";
+    assert.equal(withServiceNames({ ...project, apps: [{ id: "/shop/my-app" }, { id: "/shop/volumes" }], jobs: [{ id: "shop.my-job" }] }, ids), "my_app waits for my_job, my_app.8f2c1a and the shared volumes.");
+    assert.equal(withServiceNames(undefined, ids), "shop/my_app waits for shop/my_job, my_app.8f2c1a and the shared volumes of shop.");
+    assert.equal(terms`An app's tasks, such as ${"app"}`, "A service's containers, such as app");
+    learnCompose(new Map(), false);
     const others = "/shop/website, /old/shop/web, host:5052/shop/web, shop.migrate.org and 'muster app why /shop/web'";
     assert.equal(withServiceNames(project, others), others);
   }],

@@ -7,6 +7,7 @@
 
 #include <muster/time.h>
 
+#include "apps/compose/wording.h"
 #include "base/alloc.h"
 #include "cron/cron.h"
 #include "definitions/compose_summary.h"
@@ -333,6 +334,9 @@ void jap_write_brief_job(struct mu_jw *w,
     const struct job *job = row->job;
     struct brief_runs runs = {.w = w, .rq = rq};
     mu_jw_kv_string(w, "id", job->id);
+    if (plug_has_project(job->task)) {
+        mu_jw_kv_string(w, "composeName", plug_app_name(job->task));
+    }
     if (job->is_once) {
         mu_jw_kv_bool(w, "once", true);
     }

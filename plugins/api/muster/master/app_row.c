@@ -2,6 +2,7 @@
 #include "master/app_row.h"
 
 #include "apps/applying/owners.h"
+#include "apps/compose/wording.h"
 #include "definitions/json/members.h"
 #include "kit/json_members.h"
 #include "requests/answers.h"
@@ -94,6 +95,9 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     const struct mu_app *app = row->app;
     bool was_scaled = app->last_scaling_ms > app->last_config_ms;
     mu_jw_kv_string(w, "id", app->id);
+    if (plug_has_project(app)) {
+        mu_jw_kv_string(w, "compose_name", app->holds_only ? "" : plug_app_name(app));
+    }
     enum mst_status status = write_verdict(w, f);
     /* Clients compare this number with the tasks that run. */
     mu_jw_kv_int(w, "instances", app->holds_only ? 0 : app->instances);

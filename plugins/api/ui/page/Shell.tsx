@@ -1,17 +1,17 @@
 /* The frame around every screen: navigation, search, and notices about the connection. */
 import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useRef, useState } from "react";
-import { inUrl } from "./data/changes";
 import { refusal } from "./data/feed";
 import { useRole } from "./data/people";
 import { useAnswer, useLostSince, useShared } from "./data/store";
-import type { AppPage, Status as ClusterStatus } from "./data/types";
-import { SHORTCUTS, useShortcuts } from "./keys";
+import type { Status as ClusterStatus } from "./data/types";
+import { FOR_APPS, SHORTCUTS, useShortcuts } from "./keys";
 import { Age, Logo, Status } from "./parts/basics";
 import { Dialog } from "./parts/dialog";
 import { OtherMasters } from "./parts/masters";
 import { say, Toasts } from "./parts/toast";
 import { go, Link, usePlace } from "./router";
 import { Person, SignIn } from "./SignIn";
+import { speaksCompose, term, terms } from "./text/compose";
 import { jobOfTask } from "./text/jobs";
 
 const TABS: [string, string, RegExp][] = [
@@ -27,7 +27,7 @@ const TABS: [string, string, RegExp][] = [
  * screens of jobs, it filters the list of jobs. */
 function Search() {
   const { path, query } = usePlace();
-  const [list, label] = path.startsWith("/jobs") ? ["/jobs", "Find a job"] : ["/apps", "Find an app, domain or host"];
+  const [list, label] = path.startsWith("/jobs") ? ["/jobs", "Find a job"] : ["/apps", term("Find an app, domain or host")];
   const isList = path === list;
   const text = isList ? query.get("q") ?? "" : "";
   const change = (value: string) => {
@@ -68,7 +68,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
   const name = status?.leader?.hostname;
   const leader = status?.leader ? `${name}:${status.leader.port}` : null;
   useEffect(() => {
-    if (leader !== null && before.current !== null && before.current !== leader) say(`${name} is now the leader. Your apps keep running.`);
+    if (leader !== null && before.current !== null && before.current !== leader) say(terms`${name ?? ""} is now the leader. Your apps keep running.`);
     before.current = leader ?? before.current;
   }, [leader, name]);
   useEffect(() => {
@@ -80,7 +80,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
   if (lostSince > 0 && isLong) {
     return (
       <div className="banner" role="status">
-        No master has responded for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page will reconnect automatically.
+        No master has responded for <Age at={new Date(lostSince).toISOString()} />. {term("Your apps keep running")}, and this page will reconnect automatically.
         <OtherMasters masters={status?.masters ?? []} />
       </div>
     );
@@ -92,8 +92,8 @@ function Help({ onClose, version }: { onClose: () => void; version?: string }) {
   return (
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl className="shortcuts">
-        {SHORTCUTS.map(([keys, text]) => (
-          <div key={keys}><dt>{keys.split(" ").map((key) => <kbd key={key}>{key}</kbd>)}</dt><dd>{text}</dd></div>
+        {SHORTCUTS.filter(([keys]) => !speaksCompose() || !FOR_APPS.includes(keys)).map(([keys, text]) => (
+          <div key={keys}><dt>{keys.split(" ").map((key) => <kbd key={key}>{key}</kbd>)}</dt><dd>{term(text)}</dd></div>
         ))}
       </dl>
       <div className="buttons">
@@ -107,9 +107,8 @@ function Help({ onClose, version }: { onClose: () => void; version?: string }) {
 /* The path that decides which tab is marked. A Compose service belongs to the projects, and the task of a job to the jobs. */
 function useTabPath(): string {
   const { path } = usePlace();
-  const app = useAnswer<AppPage>(path.startsWith("/apps/") ? `/muster${inUrl(path)}` : null).data;
-  if (app?.compose_summary !== undefined) return "/projects";
-  return jobOfTask(path.slice("/tasks/".length)) === undefined ? path : "/jobs";
+  if (jobOfTask(path.slice("/tasks/".length)) !== undefined) return "/jobs";
+  return /^\/(apps|tasks)\//.test(path) && speaksCompose() ? "/projects" : path;
 }
 
 export function Shell({ children }: { children: ReactNode }) {
@@ -128,7 +127,7 @@ export function Shell({ children }: { children: ReactNode }) {
         <nav aria-label="Main">
           {TABS.filter(([to]) => hasSecrets || to !== "/secrets").map(([to, name, where]) => (
             <Link key={to} to={to} className={where.test(tab) ? "on" : ""} aria-current={where.test(tab) ? "page" : undefined}>
-              {name}
+              {term(name)}
               {to === "/deployments" && (status?.deployments ?? 0) > 0 && <b>{status?.deployments}<span className="sr-only"> running</span></b>}
             </Link>
           ))}

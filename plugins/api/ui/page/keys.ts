@@ -19,6 +19,9 @@ export const SHORTCUTS: [string, string][] = [
   ["?", "Show this help"],
 ];
 
+/* These open the editor of a JSON definition. */
+export const FOR_APPS = ["c", "e"];
+
 const PLACES: Record<string, string> = { a: "/apps", p: "/projects", j: "/jobs", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
 const SECOND_KEY_MS = 1_500;
 

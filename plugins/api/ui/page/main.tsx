@@ -3,6 +3,7 @@ import { Component, type ReactNode, useEffect } from "react";
 import { flushSync } from "react-dom";
 import { createRoot } from "react-dom/client";
 import { APPS } from "./data/apps";
+import { useCompose } from "./data/compose";
 import { waiting } from "./data/session";
 import { readEarly } from "./data/store";
 import { Notice } from "./parts/basics";
@@ -29,7 +30,8 @@ import { Secrets } from "./screens/secrets/Secrets";
 import { Task } from "./screens/Task";
 import { Volumes } from "./screens/Volumes";
 import { Shell } from "./Shell";
-import { nameOf } from "./text/format";
+import { term, titleOf } from "./text/compose";
+import { nameOf, shortTask } from "./text/format";
 
 /* An exception in one screen must not remove the whole page. */
 class Guard extends Component<{ children: ReactNode }, { error: Error | null }> {
@@ -45,7 +47,7 @@ class Guard extends Component<{ children: ReactNode }, { error: Error | null }> 
       this.props.children
     ) : (
       <Notice tone="bad" title="This page ran into an error." action={<button type="button" onClick={() => location.reload()}>Reload</button>}>
-        <p>Your apps are not affected. The error is: {error.message}</p>
+        <p>{term("Your apps are not affected.")} The error is: {error.message}</p>
       </Notice>
     );
   }
@@ -59,7 +61,7 @@ function screenOf(path: string): [string, ReactNode] {
   const id = `/${tail}`;
   switch (kind) {
     case "apps":
-      return tail === "" ? ["Apps", <Apps />] : [nameOf(id), <App key={id} id={id} />];
+      return tail === "" ? [term("Apps"), <Apps />] : [nameOf(id), <App key={id} id={id} />];
     case "projects":
       return tail === "" ? ["Projects", <Projects />] : [tail, <Project key={id} id={id} />];
     case "alerts":
@@ -69,9 +71,9 @@ function screenOf(path: string): [string, ReactNode] {
     case "edit":
       return [`Edit ${nameOf(id)}`, <For least="deployer" otherwise={ONLY_READS}><Edit key={id} id={id} /></For>];
     case "tasks":
-      return [tail, <Task key={tail} id={tail} />];
+      return [shortTask(tail), <Task key={tail} id={tail} />];
     case "jobs":
-      return tail === "" ? ["Jobs", <Jobs />] : [tail, <Job key={tail} id={tail} />];
+      return tail === "" ? ["Jobs", <Jobs />] : [titleOf(tail), <Job key={tail} id={tail} />];
     case "deployments":
       return ["Deployments", <Deployments />];
     case "secrets":
@@ -95,6 +97,7 @@ function screenOf(path: string): [string, ReactNode] {
 
 function Page() {
   const { path, isHome } = usePlace();
+  useCompose(path);
   const [title, screen] = screenOf(path);
   useEffect(() => {
     document.title = `${title} · Muster`;

@@ -90,7 +90,9 @@ export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 
   try {
     answer = await (first?.answer ?? fetch(inRoot(path), { ...init, headers: { ...FROM_PAGE, ...init.headers }, signal: stop.signal }));
   } catch {
-    throw new Failed(0, "The master is not responding. Your apps keep running. The web UI retries automatically.");
+    /* Only a caller that repeats the request may promise a retry. */
+    const mayHaveArrived = stop.signal.aborted && init.method !== undefined;
+    throw new Failed(0, mayHaveArrived ? "The master did not respond in time, but may have made the change. Check that before you try again." : "The master is not responding. Try again.");
   } finally {
     clearTimeout(timer);
   }

@@ -1,6 +1,7 @@
 /* Follows the output of a task: reads its last lines first, and then polls for new
  * output. */
 import { type Source, type Stream, withoutTimes } from "../text/output";
+import { withAutomaticRetry } from "../text/wording";
 import { inUrl } from "./changes";
 import { ask, Failed } from "./http";
 import { inRoot } from "./root";
@@ -61,7 +62,7 @@ export function follow({ task, stream }: Source, to: Follower, origin?: Origin):
       to.onProblem(null);
     } catch (error) {
       if (isStopped) return;
-      to.onProblem(error instanceof Failed ? error : new Failed(0, String(error)));
+      to.onProblem(error instanceof Failed ? new Failed(error.status, withAutomaticRetry(error.message)) : new Failed(0, String(error)));
     }
     timer = window.setTimeout(() => void look(), LOOK_MS * share);
   };

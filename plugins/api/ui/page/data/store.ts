@@ -1,6 +1,7 @@
 /* A cache of the master's answers, shared by all components that show them. A component
  * calls useAnswer(path) and is drawn again when the answer changes. */
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
+import { withAutomaticRetry } from "../text/wording";
 import { ALERTS } from "./alerts";
 import { APPS, areCalm, changesUrl, withChanges } from "./apps";
 import { keepFresh, type Outcome, readAgain } from "./feed";
@@ -99,6 +100,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `Invalid response: ${String(error)}`);
+    failed.message = withAutomaticRetry(failed.message);
     /* A new leader answers everything else before it has its table of services, its backups, its certificates and its users. */
     if (failed.status === 503 && [SERVICES, NETWORK, BACKUPS, CERTIFICATES, ME, APPROVALS].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */

@@ -318,6 +318,7 @@ export interface AppRow extends Wait {
   why_lead?: string; // The part of `why` about the deployment's step and other apps.
   instances: number; // Desired number of instances.
   holdsOnly?: boolean; // The app only owns shared volumes, and runs no tasks.
+  compose_name?: string; // Only in a Compose project: the service's name in the file. Empty with `holdsOnly`.
   retired?: boolean; // The app was a Compose service, and only keeps its volumes.
   worker?: boolean; // The app is a Compose service without a published port or a domain, and has never been seen listening or healthy.
   given_up?: number; // Number of instances that have failed and do not restart.
@@ -885,6 +886,7 @@ export interface BriefRun {
 
 export interface BriefJob {
   id: string; // Job ID.
+  composeName?: string; // Only in a Compose project: the service's name in the file.
   once?: boolean; // Whether this is a one-off job.
   internal?: boolean; // Muster has created this one-off job for its own work, such as the test of a backup. Users cannot start it.
   schedule?: Schedule; // The job's schedule.

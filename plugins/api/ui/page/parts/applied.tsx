@@ -2,6 +2,7 @@
 import { projectUrl } from "../data/projects";
 import { useAnswer } from "../data/store";
 import type { ProjectApp, ProjectPage } from "../data/types";
+import { term } from "../text/compose";
 import { groupOf, nameOf } from "../text/format";
 import { shortMembers } from "../text/projects";
 import { Notice } from "./basics";
@@ -17,7 +18,7 @@ function useProjectOf(id: string): { project?: ProjectPage; isUnknown: boolean }
 /* For each dialog that changes an app. `removes` names a setting as the app's `manual` list does. */
 export function ApplyNote({ id, removes, isEditor }: { id: string; removes?: string; isEditor?: boolean }) {
   const { project, isUnknown } = useProjectOf(id);
-  if (isUnknown) return <p className="hint">If this app comes from a file, the next deploy of that file overwrites this change.</p>;
+  if (isUnknown) return <p className="hint">{term("If this app comes from a file, the next deploy of that file overwrites this change.")}</p>;
   const app = project?.apps.find((one) => one.id === id);
   if (!app?.applied || (removes !== undefined && app.manual?.some((name) => name.toLowerCase() === removes))) return null;
   return (

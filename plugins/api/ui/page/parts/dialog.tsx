@@ -3,8 +3,9 @@
 import { type FormEvent, type InputHTMLAttributes, type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { keepFresh } from "../data/feed";
 import { ask, Failed } from "../data/http";
+import { term } from "../text/compose";
 import { sentence } from "../text/format";
-import { problemText } from "../text/sentences";
+import { dialogProblemText } from "../text/sentences";
 import { Named } from "./names";
 import { say } from "./toast";
 
@@ -21,10 +22,12 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
-  /* A click whose target is the dialog element itself has hit the dimmed backdrop, so it
-   * closes the dialog. */
+  /* The dialog element itself is the dimmed backdrop. A selection that is dragged across the
+   * edge ends with a click on it too, so the press and the release must both be there. */
+  const isOutside = useRef(false);
   return (
-    <dialog ref={ref} aria-label={title} onCancel={(e) => { e.preventDefault(); onClose(); }} onClick={(e) => e.target === ref.current && onClose()}>
+    <dialog ref={ref} aria-label={title} onCancel={(e) => { e.preventDefault(); onClose(); }}
+      onMouseDown={(e) => (isOutside.current = e.target === ref.current)} onMouseUp={(e) => (isOutside.current &&= e.target === ref.current)} onClick={(e) => isOutside.current && e.target === ref.current && onClose()}>
       <div className="dialog">
         <h2>{title}</h2>
         {children}
@@ -99,7 +102,7 @@ function useLock(error: Failed | null): boolean {
 
 /* A guard's text is about the whole change, so it is not introduced with a field. */
 function refusalText({ message, problems, code }: Failed): string {
-  return problems.length === 0 ? sentence(message) : problems.map((problem) => (code === undefined ? problemText(problem) : sentence(problem.text))).join(" ");
+  return problems.length === 0 ? sentence(message) : problems.map((problem) => (code === undefined ? dialogProblemText(problem) : sentence(problem.text))).join(" ");
 }
 
 /* Ask, make the change, and show its error. If another deployment locks the app, offer to
@@ -133,13 +136,13 @@ export function ChangeDialog(p: ChangeProps) {
         {p.children}
         {isLocked && (
           <p className="problem" role="alert">
-            Another deployment is changing {p.locked ?? "this app"}. You can wait until it is done, or stop it and continue with this change.
+            Another deployment is changing {term(p.locked ?? "this app")}. You can wait until it is done, or stop it and continue with this change.
           </p>
         )}
         {error !== null && error.deployments.length > 0 && !isLocked && <p role="status">The other deployment has finished. You can make this change now.</p>}
         {error?.deployments.length === 0 && (
           <p className="problem" role="alert">
-            <Named text={refusalText(error)} />
+            <b>{p.verb} failed.</b> <Named text={refusalText(error)} />
           </p>
         )}
         <div className="buttons">

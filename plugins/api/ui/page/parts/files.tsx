@@ -5,6 +5,7 @@ import { downloadUrl } from "../data/output";
 import { useAnswer } from "../data/store";
 import type { FileList } from "../data/types";
 import { Age, Loading } from "./basics";
+import { term } from "../text/compose";
 import { size } from "../text/format";
 
 export function Files({ task, tabs }: { task: string; tabs: ReactNode }) {
@@ -18,7 +19,7 @@ export function Files({ task, tabs }: { task: string; tabs: ReactNode }) {
         {tabs}
         <span className="grow" />
         <span>
-          <button type="button" className="quiet" onClick={() => setPath("")}>sandbox</button>
+          <button type="button" className="quiet" onClick={() => setPath("")}>{term("sandbox")}</button>
           {parts.map((part, n) => (
             <span key={n}> / <button type="button" className="quiet" onClick={() => setPath(parts.slice(0, n + 1).join("/"))}>{part}</button></span>
           ))}

@@ -1,15 +1,17 @@
 /* What has happened: the lasting history, and the deployments and events that the leader remembers. */
 import { useState } from "react";
 import { type Subject, timelineUrl } from "../data/history";
-import { useKeptAnswer } from "../data/store";
-import type { EndedDeployment, Happening, History, Timeline, TimelineEntry } from "../data/types";
-import { Link, toApp, toTask } from "../router";
-import { count, duration, nameOf, sentence, shortTask } from "../text/format";
+import { projectUrl } from "../data/projects";
+import { useAnswer, useKeptAnswer } from "../data/store";
+import type { EndedDeployment, Happening, History, ProjectPage, Timeline, TimelineEntry } from "../data/types";
+import { Link, toApp, toProject, toTask } from "../router";
+import { composeName, isHolder, speaksCompose, term } from "../text/compose";
+import { count, duration, groupOf, masterTaskName, nameOf, sentence, shortTask } from "../text/format";
 import { verbOf } from "../text/sentences";
 import { Age, Fold, Status } from "./basics";
 import { WithRuns } from "./jobs";
 import { Named } from "./names";
-import { FailureOf } from "./releases";
+import { FailureOf, OutcomeMark } from "./releases";
 
 /* The newest entries of the history, of one app or of all. One entry more than `limit` tells
  * that there are older ones. */
@@ -30,9 +32,9 @@ const More = ({ length, limit, more }: Shown & { length: number }) => (length > 
 function EventText({ event: { text, task, app } }: { event: Happening }) {
   /* The leader names a Compose service without its project's path. */
   const ofApp = app === undefined || text.includes(app) ? app ?? "" : nameOf(app);
-  const [name, to] = task !== undefined ? [shortTask(task), toTask(task)] : [ofApp, toApp(app ?? "")];
+  const [name, to] = task !== undefined ? [masterTaskName(task), toTask(task)] : [ofApp, toApp(app ?? "")];
   const at = name === "" ? -1 : task !== undefined || name === app ? text.indexOf(name) : ` ${text}`.indexOf(` ${name} `);
-  return at < 0 ? <WithRuns text={text} /> : <><Named text={text.slice(0, at)} /><Link to={to}><Named text={name} /></Link><WithRuns text={text.slice(at + name.length)} /></>;
+  return at < 0 ? <WithRuns text={text} /> : <><Named text={text.slice(0, at)} /><Link to={to}>{task === undefined ? <Named text={name} /> : shortTask(task)}</Link><WithRuns text={text.slice(at + name.length)} /></>;
 }
 
 function Entries({ entries, onUser }: { entries: (Happening & Pick<TimelineEntry, "user">)[]; onUser?: (user: string) => void }) {
@@ -78,8 +80,8 @@ export function HistoryCard({ of, limit }: { of: Subject; limit: number }) {
         {user !== "" && <button type="button" className="chip on" title="Show all users' entries" onClick={() => onUser("")}>{user} ×</button>}
         {!isOff && of.host === undefined && (
           <select className="chip" aria-label="Event type" value={kind} onChange={(e) => setView({ kind: e.target.value, user: "", cursors: [] })}>
-            {Object.entries(of.app === undefined ? CLUSTER_KINDS : KINDS).map(([key, words]) => <option key={key} value={key}>{words}</option>)}
-            <option value="events">Since the last election</option>
+            {Object.entries(of.app === undefined ? CLUSTER_KINDS : KINDS).map(([key, words]) => <option key={key} value={key}>{term(words)}</option>)}
+            {!speaksCompose() && <option value="events">Since the last election</option>}
           </select>
         )}
       </div>
@@ -101,6 +103,30 @@ const NAMED = 3;
 const RESULTS = { succeeded: "succeeded", failed: "failed", cancelled: "was cancelled" };
 const after = (ms: number) => (ms < 1_000 ? "within a second" : `after ${duration(ms)}`);
 
+/* A Compose release can fail after its deployment has succeeded, so only its project knows the result. */
+function Result({ deployment: d }: { deployment: EndedDeployment }) {
+  const project = d.actions.filter((a) => composeName(a.app) !== undefined).map((a) => groupOf(a.app))[0] as string | undefined;
+  const { data, error } = useAnswer<ProjectPage>(project === undefined ? null : `${projectUrl(project)}?releases=true`);
+  const release = data?.releases?.find((one) => one.deploymentId === d.id);
+  if (project !== undefined && (data ?? error) === undefined) return null;
+  if (data && release) return <><Link to={toProject(data.id)}>Release {release.number} of {data.id.slice(1)}</Link>{"\u2002"}<OutcomeMark release={release} /></>;
+  /* A release in several steps has several deployments, and the last one stands for it. */
+  const [tone, word] = d.result !== "succeeded" ? ["bad" as const, RESULTS[d.result]] : project === undefined ? ["good" as const, RESULTS.succeeded] : ["off" as const, "finished"];
+  return <Status tone={tone}>{d.undoes === undefined ? "The deployment" : d.automatic ? "The automatic rollback" : "The rollback"} {word} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>;
+}
+
+function Actions({ deployment: { actions, app_count: total } }: { deployment: EndedDeployment }) {
+  const own = actions.filter((a) => !isHolder(a.app));
+  const more = total - (actions.length - own.length) - NAMED;
+  return (
+    <>
+      {own.slice(0, NAMED).map((a) => <div key={a.app}>{verbOf(a.action)} <Link to={toApp(a.app)}><Named text={a.app} /></Link></div>)}
+      {more > 0 && <div>and {count(more, term("more app"))}</div>}
+      {own.length === 0 && <div>No instances changed</div>}
+    </>
+  );
+}
+
 export function EndedDeployments({ deployments, ...shown }: Shown & { deployments: EndedDeployment[] }) {
   return deployments.length === 0 ? null : (
     <section className="card pad history">
@@ -109,11 +135,9 @@ export function EndedDeployments({ deployments, ...shown }: Shown & { deployment
         {deployments.slice(0, shown.limit).map((d) => (
           <li key={d.id}>
             <div className="grow">
-              {d.actions.slice(0, NAMED).map((a) => <div key={a.app}>{verbOf(a.action)} <Link to={toApp(a.app)}>{a.app}</Link></div>)}
-              {d.app_count > NAMED && <div>and {count(d.app_count - NAMED, "more app")}</div>}
-              {d.actions.length === 0 && <div>No instances changed</div>}
+              <Actions deployment={d} />
               <div className="why">
-                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "The deployment" : d.automatic ? "The automatic rollback" : "The rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
+                <Result deployment={d} />
                 {d.why && <div><WithRuns text={sentence(d.why)} /></div>}
               </div>
               {d.result === "failed" && <Fold title="Why it failed"><FailureOf id={d.id} /></Fold>}

@@ -2,31 +2,21 @@
  * instances are shown as a bar. */
 import type { MarkedApp } from "../data/apps";
 import type { AppRow, AppStatus } from "../data/types";
-import { capital } from "../text/sentences";
+import { speaksCompose } from "../text/compose";
+import { capital, statusWord } from "../text/sentences";
 import { Status, type Tone } from "./basics";
 import { kindsOf } from "./kinds";
 
 const MAX_CELLS = 12;
 
-const WORDS: Record<AppStatus, [Tone, string]> = {
-  running: ["good", "Running"],
-  deploying: ["busy", "Deploying"],
-  waiting: ["busy", "Waiting"],
-  failing: ["bad", "Failing"],
-  unhealthy: ["bad", "Unhealthy"],
-  finished: ["off", "Finished"],
-  suspended: ["off", "Suspended"],
-};
+const TONES: Record<AppStatus, Tone> = { running: "good", deploying: "busy", waiting: "busy", failing: "bad", unhealthy: "bad", finished: "off", suspended: "off" };
 
-export function wordOf(status: string): string {
-  return WORDS[status as AppStatus]?.[1] ?? status;
-}
+export const wordOf = (status: string): string => statusWord(status, speaksCompose());
 
-export function AppStatusMark({ app: { status, symptom, outage, failingCertificate } }: { app: MarkedApp }) {
+export function AppStatusMark({ app: { status, symptom, outage, failingCertificate, compose_name: name } }: { app: MarkedApp }) {
   if (outage) return <Status tone={outage === "down" ? "bad" : "busy"}>{capital(outage)}</Status>;
   if (status === "running" && failingCertificate !== undefined) return <Status tone="bad">Certificate error</Status>;
-  const [tone, word] = WORDS[status] ?? ["off", status];
-  return <Status tone={tone}>{symptom ? capital(symptom) : word}</Status>;
+  return <Status tone={TONES[status] ?? "off"}>{symptom ? capital(symptom) : statusWord(status, name !== undefined)}</Status>;
 }
 
 export function Instances({ app }: { app: AppRow }) {

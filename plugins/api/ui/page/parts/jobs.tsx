@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import type { Failed } from "../data/http";
 import { Link, toJob } from "../router";
 import { type State, STATES } from "../text/jobs";
-import { splitAtRuns, withAutomaticRetry } from "../text/wording";
+import { splitAtRuns } from "../text/wording";
 import { Notice, Status } from "./basics";
 import { useServiceNames } from "./names";
 
@@ -30,7 +30,7 @@ export function NoAnswer({ error, isStale = false }: { error: Failed; isStale?: 
   const isPassing = error.status === 0 || error.status > 501;
   return (
     <Notice tone={isPassing ? "busy" : "bad"} title={isStale ? "This screen may be out of date." : "Could not load the jobs."}>
-      <p>{withAutomaticRetry(error.message)}</p>
+      <p>{error.message}</p>
     </Notice>
   );
 }

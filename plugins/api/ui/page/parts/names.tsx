@@ -1,23 +1,17 @@
-/* The screens of a project and of its services name apps and jobs without the project's prefix. */
+/* Apps and jobs have the names from their Compose file. The screens of a project and of its services leave out the project's prefix. */
 import { createContext, Fragment, useContext } from "react";
 import type { ProjectPage } from "../data/types";
 import { Link, toApp, toJob } from "../router";
 import { whole } from "../text/format";
-import { nameIn, serviceName, withServiceNames } from "../text/projects";
+import { withServiceNames } from "../text/projects";
 
 /* The project whose screen, or whose service's screen, is shown. */
 export const ShownProject = createContext<ProjectPage | undefined>(undefined);
 
-/* The result shortens an id, or the ids in a text. On other screens it changes nothing. */
+/* The result gives an id, or the ids in a text, their names. */
 export function useServiceNames(): (text: string) => string {
   const project = useContext(ShownProject);
-  return (text) => (project ? withServiceNames(project, text) : text);
-}
-
-/* The result names an app, or the path of a job, of the project `id`. */
-export function useNameIn(id: string): (path: string) => string {
-  const project = useContext(ShownProject);
-  return (path) => (project ? serviceName(project, path) : nameIn(id, path));
+  return (text) => withServiceNames(project, text);
 }
 
 export const Named = ({ text }: { text: string }) => <>{useServiceNames()(text)}</>;

@@ -29,7 +29,7 @@ export function Consequences({ cause }: { cause: Cause }) {
     <details>
       <summary>{count(cause.details.length + omitted, "consequence")}</summary>
       <ul>
-        {cause.details.map(({ text }, n) => <li key={n}>{text}</li>)}
+        {cause.details.map(({ text }, n) => <li key={n}><Named text={text} /></li>)}
         {omitted > 0 && <li>and {omitted} more</li>}
       </ul>
     </details>

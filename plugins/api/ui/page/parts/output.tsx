@@ -2,6 +2,7 @@
  * up. Only the lines near the screen are drawn. */
 import { type ReactNode, type UIEvent, useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { follow, type Origin, outputUrl } from "../data/output";
+import { term } from "../text/compose";
 import { shortTask } from "../text/format";
 import { type Row, type Source, type Stream, withGap, withText } from "../text/output";
 import { Line } from "./lines";
@@ -153,7 +154,7 @@ export function Output({ tasks, origins, isTall, hasEnded, tabs }: OutputProps) 
       </div>
       <div className={`log ${isTall ? "tall" : ""} ${wraps ? "wraps" : ""}`} ref={box} onScroll={onScroll} tabIndex={0} role="log" aria-live="off" aria-label="Logs">
         {tasks.filter((task) => problems[task]).map((task) => <p key={task} className="hint">{isMixed && `${shortTask(task)}: `}{problems[task]}</p>)}
-        {all.length + tasks.length === 0 && <p className="hint">There are no running or recently exited tasks.</p>}
+        {all.length + tasks.length === 0 && <p className="hint">{term("There are no running or recently exited tasks.")}</p>}
         {all.length === 0 && tasks.length > 0 && tasks.every((task) => problems[task] === "") && <p className="hint">No logs{only !== "" && ` on ${only}`}{!hasEnded && " yet"}.</p>}
         {wraps && first > 0 && <button type="button" className="quiet" onClick={() => turnAt(first)}>Show earlier lines</button>}
         <div className="drawn" style={wraps ? undefined : { paddingTop: first * LINE_HEIGHT, height: all.length * LINE_HEIGHT + (all.length > 0 ? PADDING : 0) }}>

@@ -1,25 +1,34 @@
 /* Releases: their phase, their promotion, and why one has failed. */
-import { useContext, useState } from "react";
+import { useState } from "react";
 import { promoteDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
 import type { SomeDeployment } from "../data/partial";
-import type { Outcome, ReleaseFailure, Traffic } from "../data/types";
+import type { Outcome, ProjectRelease, ReleaseFailure, Traffic } from "../data/types";
 import { Link, toApp, toRunOfTask, toTask } from "../router";
+import { composeName, term, titleOf } from "../text/compose";
 import { sentence, shortTask } from "../text/format";
 import { jobOfTask } from "../text/jobs";
 import { canPromote } from "../text/releases";
-import { Age } from "./basics";
+import { capital } from "../text/sentences";
+import { Age, Status, type Tone } from "./basics";
 import { RollBackDialog } from "./changes";
 import { ChangeDialog } from "./dialog";
 import { WithRuns } from "./jobs";
 import { LastLines } from "./lines";
-import { Named, ShownProject } from "./names";
+import { Named } from "./names";
 
 /* If id is null, nothing is requested. */
 export const useOutcome = (id: string | null) => useAnswer<Outcome>(id === null ? null : `/muster/deployments/${encodeURIComponent(id)}`);
 
+const TONES: Record<string, Tone> = { running: "busy", succeeded: "good", failed: "bad", paused: "bad", interrupted: "bad" };
+
+/* The result of a project's release, on every screen. */
+export function OutcomeMark({ release: { outcome } }: { release: ProjectRelease }) {
+  return <Status tone={TONES[outcome] ?? "off"}>{outcome === "running" ? "Deploying" : capital(outcome)}</Status>;
+}
+
 export function Evidence({ traffic: { app, verdict, text }, namesApp = false }: { traffic: Traffic; namesApp?: boolean }) {
-  return <div className={verdict === "worse" ? "problem" : "why"}>{namesApp && `${app}: `}{sentence(text)}</div>;
+  return <div className={verdict === "worse" ? "problem" : "why"}>{namesApp && `${titleOf(app)}: `}{sentence(text)}</div>;
 }
 
 /* The instance or the task of a job that has failed the release, and its last output. */
@@ -28,7 +37,7 @@ export function FailedInstance({ failure: { task, host, at, output, awaits_outpu
   return (
     <>
       <p className="why">
-        {task !== undefined && <>{job !== undefined && "The job's task "}<Link className="mono" to={job === undefined ? toTask(task) : toRunOfTask(job, task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
+        {task !== undefined && <>{job !== undefined && term("The job's task ")}<Link className="mono" to={job === undefined ? toTask(task) : toRunOfTask(job, task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
         <Age at={at} suffix=" ago" />
         {isAwaited && ". Its logs are not available yet"}
         {output?.trim() === "" && ". It wrote no logs"}
@@ -42,11 +51,10 @@ export function FailedInstance({ failure: { task, host, at, output, awaits_outpu
 export function FailureOf({ id }: { id: string }) {
   const { data, error } = useOutcome(id);
   const failure = data?.failure;
-  const isCompose = useContext(ShownProject)?.compose;
-  if (failure === undefined) return (data ?? error) ? <p className="why">The reason is no longer available, or you do not have permission to view the app.</p> : null;
+  if (failure === undefined) return (data ?? error) ? <p className="why">{term("The reason is no longer available, or you do not have permission to view the app.")}</p> : null;
   return (
     <>
-      <p className="why"><Link to={toApp(failure.app)}><Named text={failure.app} /></Link>{!isCompose && `, version ${failure.number}`}: <WithRuns text={sentence(failure.reason)} /></p>
+      <p className="why"><Link to={toApp(failure.app)}><Named text={failure.app} /></Link>{composeName(failure.app) === undefined && `, version ${failure.number}`}: <WithRuns text={sentence(failure.reason)} /></p>
       <FailedInstance failure={failure} />
     </>
   );

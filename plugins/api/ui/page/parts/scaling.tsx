@@ -1,6 +1,7 @@
 /* Says before a change that more instances do not share their volumes. cli/volumes/scaling.c
  * says the same in a terminal. */
 import type { Definition } from "../data/types";
+import { term, titleOf } from "../text/compose";
 import { definedVolumes } from "../text/deletion";
 import { hasRole } from "../text/domains";
 import { Notice } from "./basics";
@@ -18,7 +19,7 @@ export const splitsData = (before: Definition, after: Definition): boolean => ke
 export function SplitWarning({ ids, isUnsure = false }: { ids: string[]; isUnsure?: boolean }) {
   if (ids.length === 0) return null;
   return (
-    <Notice tone="bad" title={`Scaling up ${isUnsure ? "an app with volumes" : ids.join(", ")} creates new, empty volumes.`}>
+    <Notice tone="bad" title={`Scaling up ${isUnsure ? term("an app with volumes") : ids.map((id) => titleOf(id)).join(", ")} creates new, empty volumes.`}>
       <p>Instances share no data, and clients may reach any of them. An instance that was scaled down earlier reuses its previous volumes.</p>
     </Notice>
   );

@@ -5,6 +5,7 @@ import { useAnswer, useKeptAnswer } from "../data/store";
 import type { Release, Stats } from "../data/types";
 import { useVersions } from "../data/versions";
 import { go, usePlace } from "../router";
+import { composeName, titleOf } from "../text/compose";
 import { count, size, whole } from "../text/format";
 import { type Curve, dayAndClock, fromFirstData, type Mark, rate } from "../text/graphs";
 import { releaseCreating } from "../text/projects";
@@ -37,7 +38,7 @@ function useMarks(marked: Release[], app?: string): Mark[] {
   /* The graphs are drawn again for each new array, so this is compared as text. */
   const numbers = releases && JSON.stringify(marked.map((one) => releaseCreating(releases, one.app, versions.find((v) => v.number === one.number)?.version)?.number ?? 0));
   return useMemo(() => {
-    if (numbers === undefined) return marked.map((one) => ({ ...one, label: `v${one.number}`, name: `${one.app}, version ${one.number}` }));
+    if (numbers === undefined) return marked.map((one) => ({ ...one, label: `v${one.number}`, name: composeName(one.app) === undefined ? `${one.app}, version ${one.number}` : `a release of ${titleOf(one.app)}` }));
     return (JSON.parse(numbers) as number[]).flatMap((number, n) => (number === 0 ? [] : [{ ...marked[n], label: `r${number}`, name: `release ${number}` }]));
   }, [marked, numbers]);
 }

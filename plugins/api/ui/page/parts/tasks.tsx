@@ -3,9 +3,11 @@ import { Fragment } from "react";
 import type { SomeVersion } from "../data/partial";
 import type { ProjectRelease, ServiceInstance, TaskRow } from "../data/types";
 import { Link, toNode, toRunOfTask, toTask } from "../router";
+import { speaksCompose, term, titleOf } from "../text/compose";
 import { moment, sentence, shortTask } from "../text/format";
 import { releaseOf } from "../text/projects";
 import { Age, Status, type Tone } from "./basics";
+import { Named } from "./names";
 
 const STATES: Record<string, [Tone, string]> = {
   staging: ["busy", "Starting"],
@@ -25,11 +27,11 @@ const STATES: Record<string, [Tone, string]> = {
 };
 
 export const stateTone = (state: string): Tone => STATES[state]?.[0] ?? "off";
-export const stateWord = (state: string): string => STATES[state]?.[1] ?? state;
+export const stateWord = (state: string): string => (state === "finished" && speaksCompose() ? "Exited" : STATES[state]?.[1] ?? state);
 export const hasEnded = (task: Pick<TaskRow, "state">): boolean => /finished|killed|failed|error|lost|dropped|gone/.test(task.state);
 
 export function TaskStatus({ task }: { task: TaskRow }) {
-  let [tone, word]: [Tone, string] = STATES[task.state] ?? ["off", task.state];
+  let [tone, word]: [Tone, string] = [stateTone(task.state), stateWord(task.state)];
   if (task.state === "running" && task.healthy === true) word = "Healthy";
   if (task.state === "running" && task.healthy === false) [tone, word] = ["bad", "Unhealthy"];
   /* The task runs, but has not passed a health check yet. */
@@ -84,8 +86,8 @@ export function versionOf(task: TaskRow, versions: SomeVersion[] = []): string {
 }
 
 function Owner({ task }: { task: TaskRow }) {
-  if (task.job !== undefined) return <Link to={toRunOfTask(task.job, task.id)}><span className="muted">job</span> {task.job}</Link>;
-  return task.app ? <Link to={`/apps${task.app}`}>{task.app}</Link> : <>{task.framework}</>;
+  if (task.job !== undefined) return <Link to={toRunOfTask(task.job, task.id)}><span className="muted">job</span> {titleOf(task.job)}</Link>;
+  return task.app ? <Link to={`/apps${task.app}`}>{titleOf(task.app)}</Link> : <>{task.framework}</>;
 }
 
 export function TaskTable({ tasks, shows, versions, releases, traffic }: TableProps) {
@@ -93,9 +95,9 @@ export function TaskTable({ tasks, shows, versions, releases, traffic }: TablePr
     <table>
       <thead>
         <tr>
-          <th scope="col">{shows === "host" ? "Instance" : "Task"}</th>
+          <th scope="col">{shows === "host" ? "Instance" : term("Task")}</th>
           <th scope="col">Status</th>
-          <th scope="col" className="wide">{shows === "app" ? "App or job" : "Host"}</th>
+          <th scope="col" className="wide">{shows === "app" ? term("App or job") : "Host"}</th>
           {shows === "host" && <th scope="col" className="wide">{releases ? "Release" : "Version"}</th>}
           <th scope="col" className="num">Age</th>
         </tr>
@@ -104,7 +106,7 @@ export function TaskTable({ tasks, shows, versions, releases, traffic }: TablePr
         {tasks.map((task) => (
           <tr key={task.id}>
             <td>
-              <Link className="mono name" to={toTask(task.id)} title={task.id}>{shortTask(task.id)}</Link>
+              <Link className="mono name" to={toTask(task.id)} title={speaksCompose() ? undefined : task.id}>{shortTask(task.id)}</Link>
               {task.canary && <span className="label canary" title="Runs the new version alongside the old instances.">canary</span>}
               {task.job !== undefined && <div className={shows === "app" ? "narrow why" : "why"}><Owner task={task} /></div>}
               {shows !== "app" && <div className="narrow why"><HostAndPorts task={task} /></div>}
@@ -112,7 +114,7 @@ export function TaskTable({ tasks, shows, versions, releases, traffic }: TablePr
             <td className="flexible">
               <span className="beside-status"><TaskStatus task={task} /></span>
               <Traffic task={task} instance={traffic?.find((one) => one.task === task.id)} />
-              {task.why && <div className="why">{sentence(task.why)}</div>}
+              {task.why && <div className="why"><Named text={sentence(task.why)} /></div>}
             </td>
             <td className="wide">{shows !== "app" ? <HostAndPorts task={task} /> : <Owner task={task} />}</td>
             {shows === "host" && <td className="wide muted">{releases ? releaseOf(releases, task.app ?? "", task.version)?.number : versionOf(task, versions)}</td>}

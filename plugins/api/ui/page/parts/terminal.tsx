@@ -29,7 +29,8 @@ function start(box: HTMLElement, task: string, openScreen: OpenScreen, ends: Pic
   };
 }
 
-export function Shell({ task, isTall, tabs }: { task: string; isTall: boolean; tabs: ReactNode }) {
+/* `instead` replaces the button Reconnect, for a task that has ended. */
+export function Shell({ task, isTall, tabs, instead }: { task: string; isTall: boolean; tabs: ReactNode; instead?: ReactNode }) {
   const box = useRef<HTMLDivElement>(null);
   const [ended, setEnded] = useState<string | null>(null);
   const [round, setRound] = useState(0);
@@ -56,7 +57,7 @@ export function Shell({ task, isTall, tabs }: { task: string; isTall: boolean; t
         {ended !== null && (
           <>
             <span className="muted" role="status">{ended}</span>
-            <button type="button" className="quiet" onClick={() => setRound(round + 1)}>Reconnect</button>
+            {instead ?? <button type="button" className="quiet" onClick={() => setRound(round + 1)}>Reconnect</button>}
           </>
         )}
       </div>

@@ -5,6 +5,7 @@ import { destroyVolume, restoreVolume } from "../data/changes";
 import { BACKUPS, useAnswer } from "../data/store";
 import type { BackupList, Volume } from "../data/types";
 import { Link, toApp, toNode, toTask } from "../router";
+import { composeName, speaksCompose, term, titleOf } from "../text/compose";
 import { count, exactMoment, sentence, shortTask } from "../text/format";
 import { bytesUsage } from "../text/usage";
 import { Age, Status, type Tone } from "./basics";
@@ -30,10 +31,10 @@ const OPERATIONS: Record<string, string> = { backup: "Backing up", verify: "Test
 const FIRST_ROWS = 20;
 
 /* The name in the Compose file, which commands accept too. */
-const titleOf = (volume: Volume): string => volume.name ?? volume.path;
+const nameOfVolume = (volume: Volume): string => volume.name ?? volume.path;
 
 /* Nobody has chosen an app that only owns volumes, so its project stands in its place. */
-const ownerOf = ({ app = "", onlyVolumes }: Volume): string => (onlyVolumes ? app.slice(0, app.lastIndexOf("/")) || app : app);
+const ownerOf = ({ app = "", onlyVolumes }: Volume): string => (onlyVolumes ? app.slice(0, app.lastIndexOf("/")).slice(composeName(app) === undefined ? 0 : 1) || app : titleOf(app));
 
 interface AskProps {
   volume: Volume;
@@ -42,9 +43,9 @@ interface AskProps {
 
 function Restore({ volume, onClose }: AskProps) {
   return (
-    <ChangeDialog title={`Restore ${titleOf(volume)} of ${ownerOf(volume)}?`} verb="Restore" run={() => restoreVolume(volume)} done={`The volume of ${ownerOf(volume)} is being restored.`} onClose={onClose}>
-      <p>{volume.onlyVolumes ? "Stop the services that mount the volume first. They start" : `An instance of ${volume.app} starts`} on {volume.host} with this data. If you deleted the app, recreate it first.</p>
-      <p>If that instance replaces a running one, the replaced instance&apos;s data becomes a kept volume.</p>
+    <ChangeDialog title={`Restore ${nameOfVolume(volume)} of ${ownerOf(volume)}?`} verb="Restore" run={() => restoreVolume(volume)} done={`The volume of ${ownerOf(volume)} is being restored.`} onClose={onClose}>
+      <p>{volume.onlyVolumes ? "Stop the services that mount the volume first. They start" : `An instance of ${ownerOf(volume)} starts`} on {volume.host} with this data.{!volume.onlyVolumes && term(" If you deleted the app, recreate it first.")}</p>
+      <p>{volume.onlyVolumes ? "The present data" : "If that instance replaces a running one, the replaced instance's data"} becomes a kept volume.</p>
     </ChangeDialog>
   );
 }
@@ -52,9 +53,9 @@ function Restore({ volume, onClose }: AskProps) {
 function Destroy({ volume, onClose }: AskProps) {
   const [typed, setTyped] = useState("");
   return (
-    <ChangeDialog title={`Destroy ${titleOf(volume)}${volume.app === undefined ? "" : ` of ${ownerOf(volume)}`}?`} verb="Destroy" isGrave isReady={typed === titleOf(volume)} run={() => destroyVolume(volume)} done={`${titleOf(volume)} is being destroyed.`} onClose={onClose}>
+    <ChangeDialog title={`Destroy ${nameOfVolume(volume)}${volume.app === undefined ? "" : ` of ${ownerOf(volume)}`}?`} verb="Destroy" isGrave isReady={typed === nameOfVolume(volume)} run={() => destroyVolume(volume)} done={`${nameOfVolume(volume)} is being destroyed.`} onClose={onClose}>
       <p>This destroys the data of this volume on {volume.host} immediately. This cannot be undone.</p>
-      <TypeToConfirm name={titleOf(volume)} typed={typed} onChange={setTyped} />
+      <TypeToConfirm name={nameOfVolume(volume)} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );
 }
@@ -65,7 +66,7 @@ function State({ volume: v }: { volume: Volume }) {
     <>
       <Status tone={tone}>{word}</Status>
       <div className="why">
-        {v.task !== undefined ? <Link className="mono" to={toTask(v.task)}>{shortTask(v.task)}</Link> : v.keptUntil !== undefined ? `An old copy${v.keptAt === undefined ? "" : ` from ${exactMoment(v.keptAt)}`}, until ${exactMoment(v.keptUntil)}` : why}
+        {v.task !== undefined ? <Link className="mono" to={toTask(v.task)}>{shortTask(v.task)}</Link> : v.keptUntil !== undefined ? `An old copy${v.keptAt === undefined ? "" : ` from ${exactMoment(v.keptAt)}`}, until ${exactMoment(v.keptUntil)}` : term(why)}
       </div>
     </>
   );
@@ -79,7 +80,7 @@ function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
   const running = all.operations.filter((o) => o.instance === v.instance && o.state !== "done" && o.state !== "failed");
   const { last, trial } = saved ?? {};
   const newest = saved?.backups[0];
-  const line = (tone: Tone, word: string, why?: string, key = word) => <div key={key}><Status tone={tone}>{word}</Status>{why && <div className="why">{sentence(why)}</div>}</div>;
+  const line = (tone: Tone, word: string, why?: string, key = word) => <div key={key}><Status tone={tone}>{word}</Status>{why && <div className="why"><Named text={sentence(why)} /></div>}</div>;
   return (
     <>
       <div className="why">
@@ -114,7 +115,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
           <tr>
             <th scope="col">Volume</th>
             <th scope="col">Status</th>
-            {without !== "app" && <th scope="col" className="wide">{group === undefined ? "App" : "Service"}</th>}
+            {without !== "app" && <th scope="col" className="wide">{group === undefined ? term("App") : "Service"}</th>}
             {without !== "host" && <th scope="col" className="wide">Host</th>}
             <th scope="col" className="num">Used</th>
           </tr>
@@ -123,7 +124,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
           {shown.map((v) => (
             <tr key={`${v.node} ${v.id}`}>
               <td>
-                <span className="mono name" title={v.id}>{titleOf(v)}</span>
+                <span className="mono name" title={speaksCompose() ? undefined : v.id}>{nameOfVolume(v)}</span>
                 {without !== "app" && <div className="narrow why">{app(v)}</div>}
                 {without !== "host" && <div className="narrow why">{host(v)}</div>}
               </td>

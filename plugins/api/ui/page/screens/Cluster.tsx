@@ -9,9 +9,11 @@ import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/
 import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm, useDialog } from "../parts/dialog";
 import { HowToAddHost } from "../parts/instructions";
+import { Named } from "../parts/names";
 import { causesOf, Consequences, Outages } from "../parts/outages";
 import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
+import { term, titleOf } from "../text/compose";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
 import { servingMaster } from "../text/masters";
 import { amountsText, splitAtApps } from "../text/sentences";
@@ -92,10 +94,10 @@ export function NodeMeters({ node }: { node: Node }) {
     <dl className="meters">
       <dt>CPU</dt>
       <dd><Meter part={used?.cpus ?? 0} second={reserved.cpus ?? 0} whole={total.cpus ?? 0} /></dd>
-      <dd>{isIdle ? "no tasks" : cpuUsage(used?.cpus, total.cpus)}</dd>
+      <dd>{isIdle ? term("no tasks") : cpuUsage(used?.cpus, total.cpus)}</dd>
       <dt>Mem</dt>
       <dd><Meter part={used?.mem ?? 0} second={reserved.mem ?? 0} whole={total.mem ?? 0} /></dd>
-      <dd>{isIdle ? "no tasks" : bytesUsage(used?.mem, total.mem)}</dd>
+      <dd>{isIdle ? term("no tasks") : bytesUsage(used?.mem, total.mem)}</dd>
       <dt>Disk</dt>
       <dd><Meter part={disk?.used ?? 0} whole={disk?.size ?? 0} /></dd>
       <dd>{bytesUsage(disk?.used, disk?.size)}</dd>
@@ -126,7 +128,7 @@ function HostCard({ node }: { node: Node }) {
   return (
     <Link to={toNode(node.id)} className="card host">
       <Status tone={NODE_WORDS[node.status]?.[0] ?? "off"}><b>{node.hostname}</b></Status>
-      <div className="why">{node.why ?? count(node.tasks, "task")}{offered !== "" && `, ${offered} offered`}</div>
+      <div className="why">{node.why ?? count(node.tasks, term("task"))}{offered !== "" && `, ${offered} offered`}</div>
       {node.runtimes && <div className="why">Runtimes: {runtimesText(node)}</div>}
       <NodeMeters node={node} />
     </Link>
@@ -232,7 +234,7 @@ export function Cluster() {
               const cause = warnings[row];
               return (
                 <li key={row}>
-                  {parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}
+                  {parts.map((part, n) => (n % 2 === 0 ? <Named key={n} text={part} /> : <Link key={n} to={toApp(part)}>{titleOf(part)}</Link>))}
                   {cause && <Consequences cause={cause} />}
                 </li>
               );
@@ -254,7 +256,7 @@ export function Cluster() {
       <Unreachable {...data} />
       {data.nodes.length === 0 ? (
         <Empty title="No hosts yet">
-          <p>Apps run on hosts with an agent. Start one on each host:</p>
+          <p>{term("Apps run on hosts with an agent. Start one on each host:")}</p>
           <pre>{`muster agent --master=${leader?.ip ?? "MASTER"}:${leader?.port ?? 5050} --work_dir=/var/lib/muster-agent`}</pre>
         </Empty>
       ) : (

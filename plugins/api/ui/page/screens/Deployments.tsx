@@ -13,6 +13,7 @@ import { DeploymentButtons, Evidence, FailureOf, useOutcome } from "../parts/rel
 import { For } from "../parts/role";
 import { Steps } from "../parts/steps";
 import { Link, toApp } from "../router";
+import { isHolder, term, titleOf } from "../text/compose";
 import { count, exactMoment } from "../text/format";
 import { phaseText } from "../text/releases";
 import { ownReason } from "../text/sentences";
@@ -56,15 +57,15 @@ const SHOWN = 5;
 function Unready({ apps }: { apps: AppRow[] }) {
   return (
     <>
-      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{app.id}</Link>: <WithRuns text={ownReason(app)} /></div>)}
-      {apps.length > SHOWN && <div className="why">and {count(apps.length - SHOWN, "more app")}</div>}
+      {apps.slice(0, SHOWN).map((app) => <div key={app.id} className="why"><Link to={toApp(app.id)}>{titleOf(app.id)}</Link>: <WithRuns text={ownReason(app)} /></div>)}
+      {apps.length > SHOWN && <div className="why">and {count(apps.length - SHOWN, term("more app"))}</div>}
     </>
   );
 }
 
 function unreadyOf(row: Row, apps: AppRow[]): AppRow[] {
   const inStep = new Set(row.steps[row.currentStep - 1]?.actions.map(targetOf));
-  return apps.filter((app) => inStep.has(app.id) && app.status !== "running" && ownReason(app) !== "");
+  return apps.filter((app) => inStep.has(app.id) && !isHolder(app.id) && app.status !== "running" && ownReason(app) !== "");
 }
 
 function Progress({ row, apps, deployment }: { row: Row; apps: AppRow[]; deployment: SomeDeployment }) {
@@ -73,7 +74,7 @@ function Progress({ row, apps, deployment }: { row: Row; apps: AppRow[]; deploym
 }
 
 function Affected({ ids }: { ids: string[] }) {
-  return <h2>{ids.slice(0, 6).map((id) => <Link key={id} to={toApp(id)}>{id}</Link>)}{ids.length > 6 && ` and ${ids.length - 6} more`}</h2>;
+  return <h2>{ids.slice(0, 6).map((id) => <Link key={id} to={toApp(id)}>{titleOf(id)}</Link>)}{ids.length > 6 && ` and ${ids.length - 6} more`}</h2>;
 }
 
 /* The phase of each deployment costs a request. */
@@ -88,7 +89,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
   return (
     <section className="card pad deployment">
       <div className="over">
-        <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])]} />
+        <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])].filter((id, _, all) => !isHolder(id) || all.length === 1)} />
         <span className="muted">started <Age at={row.version} suffix=" ago" />{outcome?.author && `, by ${outcome.author}`}</span>
         <span className="grow" />
         <div className="together">
@@ -129,7 +130,7 @@ export function Deployments() {
       <div className="top">
         <div>
           <h1>Deployments</h1>
-          <p>{data.length === 0 ? "Nothing is being deployed. When you change an app, the progress of its deployment appears here." : `${count(data.length, "deployment is", "deployments are")} running.`}</p>
+          <p>{data.length === 0 ? term("Nothing is being deployed. When you change an app, the progress of its deployment appears here.") : `${count(data.length, "deployment is", "deployments are")} running.`}</p>
         </div>
       </div>
       <div className="stack">
@@ -138,7 +139,7 @@ export function Deployments() {
       <Past />
       {stopping !== null && (
         <ChangeDialog title="Stop the deployment?" verb="Stop" run={() => stopDeployment(stopping, true)} done="The deployment has stopped." onClose={() => setStopping(null)}>
-          <p>Nothing is rolled back, so apps may be left partially updated.</p>
+          <p>{term("Nothing is rolled back, so apps may be left partially updated.")}</p>
         </ChangeDialog>
       )}
     </>

@@ -13,6 +13,7 @@ import { StatsCard } from "../parts/stats";
 import { TaskTable } from "../parts/tasks";
 import { VolumeTable } from "../parts/volumes";
 import { Link } from "../router";
+import { term, terms } from "../text/compose";
 import { count, exactMoment, number, sentence, size } from "../text/format";
 import { amountsText } from "../text/sentences";
 import { NODE_WORDS, NodeMeters, runtimesText } from "./Cluster";
@@ -20,17 +21,17 @@ import { NODE_WORDS, NodeMeters, runtimesText } from "./Cluster";
 function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
     <ChangeDialog title={`Drain ${node.hostname}?`} verb="Drain" run={() => drainNode(node.id)} done={`${node.hostname} is being drained.`} onClose={onClose}>
-      <p>{node.tasks === 0 ? "No tasks are running here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
-      <p className="muted">New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.</p>
-      <p className="muted">An instance with a persistent volume moves only with <code>muster node drain --move-volumes</code>. Otherwise, the drain waits as long as the app needs that instance. At the drain&apos;s deadline, by default in one hour, all remaining tasks are stopped.</p>
+      <p>{node.tasks === 0 ? term("No tasks are running here, and none will start.") : `${count(node.tasks, term("task"))} will leave this host, and none will start here.`}</p>
+      <p className="muted">{term("New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.")}</p>
+      <p className="muted">An instance with a persistent volume moves only with <code>muster node drain --move-volumes</code>. Otherwise, the drain waits as long as the {term("app")} needs that instance. At the drain&apos;s deadline, by default in one hour, all remaining tasks are stopped.</p>
     </ChangeDialog>
   );
 }
 
 function Reactivate({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
-    <ChangeDialog title={`Reactivate ${node.hostname}?`} verb="Reactivate" run={() => reactivateNode(node.id)} done={`${node.hostname} accepts tasks again.`} onClose={onClose}>
-      <p>{node.status === "draining" ? "The tasks that are still here stay, and new ones can start." : "New tasks can start on this host again."}</p>
+    <ChangeDialog title={`Reactivate ${node.hostname}?`} verb="Reactivate" run={() => reactivateNode(node.id)} done={terms`${node.hostname} accepts tasks again.`} onClose={onClose}>
+      <p>{node.status === "draining" ? term("The tasks that are still here stay, and new ones can start.") : term("New tasks can start on this host again.")}</p>
     </ChangeDialog>
   );
 }
@@ -51,17 +52,17 @@ function State({ node, tone }: { node: NodeRow; tone: Tone }) {
   switch (node.status) {
     case "draining":
       return (
-        <Notice title={`${node.hostname} is being drained: ${count(node.tasks, "task")} left.`}>
-          <p>The list shows what each task waits for.</p>
-          {node.drain_deadline && <p>Tasks still running at {exactMoment(node.drain_deadline)} are stopped. Volumes keep their data.</p>}
+        <Notice title={`${node.hostname} is being drained: ${count(node.tasks, term("task"))} left.`}>
+          <p>{term("The list shows what each task waits for.")}</p>
+          {node.drain_deadline && <p>{term("Tasks")} still running at {exactMoment(node.drain_deadline)} are stopped. Volumes keep their data.</p>}
         </Notice>
       );
     case "drained":
-      return <Notice tone="good" title={`${node.hostname} is drained.`}><p>No tasks are running here, and none will start. You can switch the host off.</p></Notice>;
+      return <Notice tone="good" title={`${node.hostname} is drained.`}><p>{term("No tasks are running here, and none will start. You can switch the host off.")}</p></Notice>;
     case "deactivated":
-      return <Notice title={`${node.hostname} is not accepting new tasks.`}><p>An operator has deactivated it.</p></Notice>;
+      return <Notice title={terms`${node.hostname} is not accepting new tasks.`}><p>An operator has deactivated it.</p></Notice>;
     default:
-      return node.why ? <Notice tone={tone} title={`${node.hostname} ${node.status === "away" ? "cannot be reached" : "is not accepting new tasks"}.`}><p>{sentence(node.why)}</p></Notice> : null;
+      return node.why ? <Notice tone={tone} title={`${node.hostname} ${node.status === "away" ? "cannot be reached" : term("is not accepting new tasks")}.`}><p>{sentence(node.why)}</p></Notice> : null;
   }
 }
 
@@ -108,8 +109,8 @@ export function Node({ id }: { id: string }) {
         <div className="stack">
           <StatsCard of={{ host: node.hostname }} />
           <div className="card">
-            {tasks.length === 0 ? <Empty title="No tasks"><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
-            {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, "more task")} not shown.</p>}
+            {tasks.length === 0 ? <Empty title={term("No tasks")}><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
+            {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, term("more task"))} not shown.</p>}
           </div>
           <Volumes node={node} />
           <HistoryCard of={{ host: node.hostname }} limit={8} />

@@ -9,9 +9,11 @@ import { ApplyNote } from "../parts/applied";
 import { Age, Empty, Loading, Notice, Status, type Tone, Warnings } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { Inside } from "../parts/inside";
+import { Named } from "../parts/names";
 import { hasEnded, HostAndPorts, stateTone, stateWord, TaskStatus, versionOf } from "../parts/tasks";
 import { UsageCard } from "../parts/usage";
 import { go, Link, toApp, toJob, toRunOfTask } from "../router";
+import { speaksCompose, term, titleOf } from "../text/compose";
 import { count, moment, sentence, shortTask, size } from "../text/format";
 import { jobOfTask } from "../text/jobs";
 import { releaseOf } from "../text/projects";
@@ -39,7 +41,7 @@ function Check({ check }: { check: CheckResult }) {
   );
 }
 
-function titleOf(task: TaskPage): string {
+function headingOf(task: TaskPage): string {
   if (hasEnded(task)) return "This task is no longer running.";
   if (task.healthy === false) return "This task is unhealthy.";
   return task.state !== "running" || task.why_kind === "wait" ? "This task is waiting." : "This task is not healthy yet.";
@@ -49,7 +51,7 @@ function Stop({ task, onClose }: { task: TaskPage; onClose: () => void }) {
   const [isScaled, setScaled] = useState(false);
   return (
     <ChangeDialog title={`Stop ${shortTask(task.id)}?`} verb="Stop" isGrave run={(force) => stopTask(task.id, isScaled, force)} done={`${shortTask(task.id)} is being stopped.`} onDone={() => task.app && go(toApp(task.app))} onClose={onClose}>
-      <p>{isScaled ? "The app keeps running with one instance fewer." : "The app starts a new instance in its place."}</p>
+      <p>{term(isScaled ? "The app keeps running with one instance fewer." : "The app starts a new instance in its place.")}</p>
       <label className="check">
         <input type="checkbox" checked={isScaled} onChange={(e) => setScaled(e.target.checked)} /> Do not replace it
       </label>
@@ -67,13 +69,13 @@ export function Task({ id }: { id: string }) {
   if (task === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="Task not found"><p>The master keeps only the most recently exited tasks. {job === undefined ? <Link to="/apps">Show all apps</Link> : <Link to={toRunOfTask(job, id)}>Show its run of the job {job}</Link>}.</p></Empty>
+      <Empty title={term("Task not found")}><p>{term("The master keeps only the most recently exited tasks.")} {job === undefined ? <Link to="/apps">{term("Show all apps")}</Link> : <Link to={toRunOfTask(job, id)}>Show its run of the job {titleOf(job)}</Link>}.</p></Empty>
     ) : (
-      <Notice tone="bad" title="Could not load the task."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title={term("Could not load the task.")}><p>{error.message}</p></Notice>
     );
   }
   const facts: [string, string][] = [
-    ["ID", task.id],
+    ["ID", speaksCompose() ? "" : task.id],
     ["Address", task.ip ?? ""],
     ["Memory limit", task.limits?.mem ? size(task.limits.mem) : ""],
     project ? ["Release", String(releaseOf(project.releases ?? [], task.app ?? "", task.version)?.number ?? "")] : ["Version", versionOf(task, versions)],
@@ -84,18 +86,18 @@ export function Task({ id }: { id: string }) {
       <div className="top">
         <div>
           <nav className="crumbs" aria-label="Breadcrumb">
-            {job !== undefined ? <><Link to="/jobs">Jobs</Link> / <Link to={toJob(job)}>{job}</Link></> : <><Link to="/apps">Apps</Link>{task.app && <> / <Link to={toApp(task.app)}>{task.app.slice(1)}</Link></>}</>}
+            {job !== undefined ? <><Link to="/jobs">Jobs</Link> / <Link to={toJob(job)}>{titleOf(job)}</Link></> : <><Link to="/apps">{term("Apps")}</Link>{task.app && <> / <Link to={toApp(task.app)}>{titleOf(task.app).replace(/^\//, "")}</Link></>}</>}
           </nav>
           <h1 className="mono">{shortTask(task.id)} <TaskStatus task={task} /></h1>
           <p>on <HostAndPorts task={task} />{task.started && <>, started <Age at={task.started} suffix=" ago" /></>}</p>
         </div>
         <span className="grow" />
         {job !== undefined && <Link className="button" to={toRunOfTask(job, id)}>Show its run</Link>}
-        {!hasEnded(task) && task.app && task.may_change === false && <span className="muted">You do not have permission to change its app.</span>}
+        {!hasEnded(task) && task.app && task.may_change === false && <span className="muted">{term("You do not have permission to change its app.")}</span>}
         {!hasEnded(task) && task.app && <button type="button" className="grave" disabled={task.may_change === false} onClick={() => setAsking(true)}>Stop</button>}
         {isAsking && <Stop task={task} onClose={() => setAsking(false)} />}
       </div>
-      {task.why && <Notice tone={task.state === "failed" || task.healthy === false ? "bad" : "busy"} title={titleOf(task)}><p>{sentence(task.why)}</p></Notice>}
+      {task.why && <Notice tone={task.state === "failed" || task.healthy === false ? "bad" : "busy"} title={term(headingOf(task))}><p><Named text={sentence(task.why)} /></p></Notice>}
       <Warnings texts={task.warnings} />
       <div className="two">
         <div className="stack">
@@ -105,7 +107,7 @@ export function Task({ id }: { id: string }) {
           {!hasEnded(task) && <UsageCard task={task.id} />}
           {checks.length > 0 && <section className="card pad"><h2>Checks</h2><ul className="plain">{checks.map((check, n) => <Check key={n} check={check} />)}</ul></section>}
           <section className="card pad">
-            <h2>Task</h2>
+            <h2>{term("Task")}</h2>
             <dl className="facts">{facts.filter(([, text]) => text !== "").map(([name, text]) => <div key={name}><dt>{name}</dt><dd className={name === "ID" ? "mono" : ""}>{text}</dd></div>)}</dl>
           </section>
           <section className="card pad">

@@ -31,7 +31,7 @@ export function Volumes() {
       </div>
       {away.length > 0 && <Notice title="The list of kept volumes may be incomplete."><p>These hosts are unreachable: {away.join(", ")}.</p></Notice>}
       <div className="stack">
-        {data.volumes.length === 0 && <Empty title="No volumes yet"><p>Named volumes from Compose files and <code>persistent</code> volumes from app definitions appear here. Each instance has its own.</p></Empty>}
+        {data.volumes.length === 0 && <Empty title="No volumes yet"><p>Named volumes from Compose files and <code>persistent</code> volumes from JSON definitions appear here. Each instance has its own.</p></Empty>}
         {others.length > 0 && <VolumeTable volumes={others} />}
         {kept.length > 0 && <section><h2>Kept after a deletion, restore or move</h2><VolumeTable volumes={kept} /></section>}
         <For least="admin"><TargetsCard /></For>

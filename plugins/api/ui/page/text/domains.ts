@@ -46,6 +46,19 @@ export function portsOf(app: Definition): Port[] {
   return ports.flatMap(({ name, containerPort, protocol }, index) => (protocol === "udp" ? [] : [{ index, name, text: String(containerPort || name || `number ${index + 1}`) }]));
 }
 
+/* A service in the host's network has no ports of its own. */
+export const mayGetPort = (app: Definition): boolean => (app.networks as { mode?: string }[] | undefined)?.some(({ mode }) => mode?.startsWith("container")) === true;
+
+/* The port with this number. If the service does not declare it, `container` has a mapping for it, which deploys keep with the domain. */
+export function withPort(app: Definition, number: number): { port: Port; container?: Definition } {
+  const declared = portsOf(app).find(({ text }) => text === String(number));
+  if (declared !== undefined) return { port: declared };
+  const container = app.container as Definition & { portMappings?: unknown[] };
+  const [name, mappings] = [`tcp-${number}`, container.portMappings ?? []];
+  const isBridge = (app.networks as { mode: string }[])[0].mode === "container/bridge";
+  return { port: { index: mappings.length, name, text: String(number) }, container: { ...container, portMappings: [...mappings, { name, containerPort: number, hostPort: isBridge ? 0 : undefined }] } };
+}
+
 /* All entries of a port must agree on its protocol. */
 export function entryFor(app: Definition, { index, name }: Port, host: string): Entry {
   const protocol = exposedOf(app).find((entry) => [index, name].includes(entry.port ?? 0) && entry.protocol)?.protocol ?? "http";

@@ -1,4 +1,5 @@
 /* Numbers, sizes and times as people read them. */
+import { composeName, pathOfTask } from "./compose";
 import { beginsWithService } from "./wording";
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
@@ -84,8 +85,8 @@ export function lineTime(iso: string): string {
 
 export const exactMoment = (iso: string): string => exact(new Date(iso));
 
-/* "/shop/eu/cart" is the app "cart" in the group "/shop/eu". */
-export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
+/* "/shop/eu/cart" is the app "cart" in the group "/shop/eu". A Compose service has the name from its file. */
+export const nameOf = (id: string): string => composeName(id) ?? id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
 /* The task of a job may have its run's id before the UUID (lib/apps/app_of_task.h). */
@@ -94,10 +95,13 @@ const RUN_IN_TASK_ID = /\.\w{19}(?=\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-c[0-9a
 /* The short name of a task, as the master and the command line have it: "cart.8f2c1a", and
  * "shop.8f2c1a.web" for a container of a pod. It has the end of the UUID, because instances
  * that start together have the same beginning. Any other id is its own name. */
-export function shortTask(id: string): string {
+export function masterTaskName(id: string): string {
   const found = /^(?:.*_)?([^_]+)\.(?:instance-)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{6}([0-9a-f]{6})(\.[^.]+)?$/.exec(id.replace(RUN_IN_TASK_ID, ""));
   return found === null ? id : `${found[1]}.${found[2]}${found[3] ?? ""}`;
 }
+
+/* The same with the name from the Compose file, if there is one. */
+export const shortTask = (id: string): string => masterTaskName(id).replace(/^[^.]+/, (name) => composeName(pathOfTask(id)) ?? name);
 
 /* Return the text as a link target if it is an http or https address, otherwise null.
  * Other addresses, such as javascript: URLs, must not become links. */

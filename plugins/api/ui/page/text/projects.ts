@@ -2,29 +2,23 @@
 import type { MarkedApp } from "../data/apps";
 import type { Change, ProjectList, ProjectPage, ProjectRelease, ProjectRow, Step } from "../data/types";
 import { outsideCommands } from "./commands";
-import { type Difference, differences, differencesAt } from "./differences";
+import { composeName, instanceTitle, pathOfJob, titleOf } from "./compose";
+import { type Difference, differences, differencesAt, isObject } from "./differences";
 import { secretTitle } from "./secrets";
 import { withVariableNames } from "./variables";
 
 /* "db" for "/shop/db" in "/shop". */
-export const nameIn = (project: string, id: string): string => (id.startsWith(`${project}/`) ? id.slice(project.length + 1) : id);
-/* The job "shop.migrate" counts as "/shop/migrate". */
-export const pathOfJob = (id: string): string => `/${id.replace(/\./g, "/")}`;
+export const nameIn = (project: string, id: string): string =>
+  composeName(id) !== undefined ? titleOf(id, project) : id.startsWith(`${project}/`) ? id.slice(project.length + 1) : id;
 
-type Members = Pick<ProjectPage, "id"> & Record<"apps" | "jobs", { id: string; service?: string }[]>;
+type Members = Pick<ProjectPage, "id"> & Record<"apps" | "jobs", { id: string }[]>;
 
-/* The name that the Compose file has for an app or a job. It may differ from the id, which cannot have an underscore. */
-export function serviceName({ id, apps, jobs }: Members, path: string): string {
-  const member = apps.find((app) => app.id === path) ?? jobs.find((job) => pathOfJob(job.id) === path);
-  return member?.service ?? nameIn(id, path);
-}
-
-/* Replace the ids of the project's apps and jobs with their names. A command needs the ids, so it stays as it is. */
-export function withServiceNames(project: Members, text: string): string {
-  const { id, apps, jobs } = project;
+/* Replace ids with the names from Compose files, and shorten those of the shown project. A command needs the ids, so it stays as it is. */
+export function withServiceNames(project: Members | undefined, text: string): string {
+  const { id = "", apps = [], jobs = [] } = project ?? {};
   const named = (word: string) => {
-    if (apps.some((app) => app.id === word)) return serviceName(project, word);
-    return jobs.some((job) => job.id === word) ? serviceName(project, pathOfJob(word)) : word;
+    if (apps.some((app) => app.id === word)) return nameIn(id, word);
+    return jobs.some((job) => job.id === word) ? nameIn(id, pathOfJob(word)) : instanceTitle(titleOf(word), project?.id);
   };
   /* sentence() cannot know that the first word of "web: it waits" is a name. */
   const spelt = text.replace(/^[A-Z][a-z]*(?=: )/, (word) => (apps.some((app) => app.id === `${id}/${word.toLowerCase()}`) ? word.toLowerCase() : word));
@@ -35,6 +29,8 @@ export const listedProjects = ({ projects }: ProjectList): ProjectRow[] => proje
 
 /* Muster creates the other apps of a project to own its volumes. */
 export const isService = (app: Pick<MarkedApp, "holdsOnly" | "retired">): boolean => !app.holdsOnly && !app.retired;
+/* Lists leave them out, unless a user has defined them. */
+export const isListed = (app: MarkedApp): boolean => app.compose_name === undefined || isService(app);
 
 /* A project is as well as its worst app. */
 export function conditionOf(state: ProjectRow["state"] | undefined, apps: MarkedApp[]): ["good" | "busy" | "bad" | "off", string] {
@@ -50,11 +46,28 @@ export function conditionOf(state: ProjectRow["state"] | undefined, apps: Marked
   return ["good", has("suspended") ? "Partly running" : "Running"];
 }
 
+/* An entry of `x-muster.expose` as visitors know it: "shop.example.org/api (port 80)". */
+function siteText(entry: unknown): unknown {
+  if (!isObject(entry) || typeof entry.host !== "string") return entry;
+  const { host, path = "", port, protocol, ...rest } = entry as Record<string, string>;
+  const options = Object.entries({ port: port && String(port).replace(/^tcp-/, ""), protocol: protocol === "http" ? undefined : protocol, ...rest }).filter(([, value]) => value !== undefined);
+  return host + path + (options.length === 0 ? "" : ` (${options.map(([key, value]) => `${key} ${inWords(value)}`).join(", ")})`);
+}
+
+function inWords(value: unknown): string {
+  if (Array.isArray(value)) return value.map((one) => inWords(siteText(one))).join(", ");
+  return isObject(value) ? Object.entries(value).map(([key, one]) => `${key} ${inWords(one)}`).join(", ") : String(value);
+}
+
+const hasSites = (value: unknown) => [value].flat().some((entry) => siteText(entry) !== entry);
+
 /* Both sides are "" if the leader names only the key. */
 function differencesOfKey({ member, before, after, lines }: Change): Difference[] {
   const side = (sign: string) => lines?.filter((line) => line.startsWith(sign)).map((line) => line.slice(1)).join("\n") ?? "";
   const named = (value: unknown): unknown => (value === undefined ? value : JSON.parse(withVariableNames(JSON.stringify(value))));
-  const found = differencesAt(member, named(before), named(after));
+  const sides = [named(before), named(after)];
+  const [old, now] = sides.some(hasSites) ? sides.map((value) => inWords([value ?? []].flat())) : sides;
+  const found = differencesAt(member, old, now);
   return found.length > 0 ? found : [{ member, before: side("-"), after: side("+") }];
 }
 

@@ -2,12 +2,16 @@
 import type { SomeDeployment, SomeWait } from "../data/partial";
 import type { Amounts, AppPage, AppRow, CheckResult } from "../data/types";
 import { withoutCommands } from "./commands";
+import { isHolder, term, terms, titleOf } from "./compose";
 import { count, nameOf, number, sentence, size, whole } from "./format";
 import { lacksSubject } from "./wording";
 
 const NUMBERS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"];
 const inWords = (n: number) => NUMBERS[n] ?? whole(n);
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+
+const COMPOSE_STATUSES: Record<string, string> = { suspended: "stopped", finished: "exited" };
+export const statusWord = (status: string, isOfCompose: boolean): string => capital((isOfCompose && COMPOSE_STATUSES[status]) || status);
 
 const TROUBLES: [string, string, string][] = [
   ["failing", "is failing", "are failing"],
@@ -24,8 +28,8 @@ export function sumUpApps(apps: AppRow[]): string {
     const n = apps.filter((app) => app.status === status).length;
     return n === 0 ? [] : [{ n, verb: n === 1 ? one : many }];
   });
-  const words = troubles.map(({ n, verb }, at) => `${inWords(n)}${at === 0 ? (n === 1 ? " app" : " apps") : ""} ${verb}`).join(", ");
-  const first = wanted === 0 ? `${count(apps.length, "app")}, none running.` : `${count(apps.length, "app")}, ${run}.`;
+  const words = troubles.map(({ n, verb }, at) => `${inWords(n)}${at === 0 ? term(n === 1 ? " app" : " apps") : ""} ${verb}`).join(", ");
+  const first = wanted === 0 ? `${count(apps.length, term("app"))}, none running.` : `${count(apps.length, term("app"))}, ${run}.`;
   return words === "" ? first : `${first} ${capital(words)}.`;
 }
 
@@ -64,14 +68,14 @@ export function stepText(actions: { action: string; app: string }[]): string {
 const appsWith = ({ steps }: SomeDeployment, verb: string) => new Set(steps.flatMap((s) => s.actions).filter((a) => verbOf(a.action) === verb).map((a) => a.app));
 
 /* The names of the deployment's apps except `id`, or "". */
-export const othersIn = ({ steps }: SomeDeployment, id: string): string => someOf([...new Set(steps.flatMap((s) => s.actions).map((a) => a.app))].filter((app) => app !== id));
+export const othersIn = ({ steps }: SomeDeployment, id: string): string => someOf([...new Set(steps.flatMap((s) => s.actions).map((a) => a.app))].filter((app) => app !== id && !isHolder(app)).map((app) => titleOf(app)));
 
 /* The steps as users think of them, each with its number in the deployment. Marathon's plan
  * first "starts" a new app without instances, and then scales it. That is shown as one step. */
 export function stepsOf(deployment: SomeDeployment): { number: number; text: string }[] {
   const [fresh, scaled] = [appsWith(deployment, "Start"), appsWith(deployment, "Scale")];
   return deployment.steps.flatMap(({ actions }, n) => {
-    const shown = actions.filter((a) => verbOf(a.action) !== "Start" || !scaled.has(a.app)).map((a) => (fresh.has(a.app) ? { ...a, action: "start" } : a));
+    const shown = actions.filter((a) => !isHolder(a.app) && (verbOf(a.action) !== "Start" || !scaled.has(a.app))).map((a) => (fresh.has(a.app) ? { ...a, action: "start" } : a));
     return shown.length === 0 ? [] : [{ number: n + 1, text: stepText(shown) }];
   });
 }
@@ -100,16 +104,32 @@ export function detailsOf({ id, why, deployment, tasks, waiting = [] }: AppPage)
 /* What a rollback of the deployment does. New apps have no version to return to. */
 export function rollBackText(deployment: SomeDeployment): { text: string; deletes: boolean } {
   const fresh = [...appsWith(deployment, "Start")];
-  if (fresh.length === 0) return { text: "Every app that this deployment changes returns to its previous version.", deletes: false };
+  if (fresh.length === 0) return { text: term("Every app that this deployment changes returns to its previous version."), deletes: false };
   const hasOthers = deployment.steps.some((s) => s.actions.some((a) => !fresh.includes(a.app)));
-  const text = `This deployment creates ${someOf(fresh)}, so the rollback deletes ${fresh.length === 1 ? "that app" : "these apps"}.`;
-  return { text: hasOthers ? `${text} The other apps return to their previous versions.` : text, deletes: true };
+  const text = `This deployment creates ${someOf(fresh.map((app) => titleOf(app)))}, so the rollback deletes ${term(fresh.length === 1 ? "that app" : "these apps")}.`;
+  return { text: hasOthers ? terms`${text} The other apps return to their previous versions.` : text, deletes: true };
 }
 
 export function problemText({ path, text }: { path: string; text: string }): string {
   const member = path.slice(1).replace(/\//g, ".").replace(/\((\d+)\)/g, "[$1]");
   if (member === "") return sentence(text);
   return sentence(lacksSubject(text) ? `"${member}" ${text}` : `"${member}" is not valid: ${text}`);
+}
+
+/* What a dialog calls the fields that it changes. */
+const FIELDS: [RegExp, string][] = [
+  [/^\/expose\(\d+\)\/port|^\/container\/portMappings/, "The port"],
+  [/^\/expose/, "The domain"],
+  [/^\/env\b/, "The environment variable"],
+  [/^\/container\/docker\/image/, "The image"],
+  [/^\/instances/, "The number of instances"],
+  [/^\/backup/, "The backup"],
+];
+
+/* A dialog shows no JSON, so its user cannot look up a path such as expose[2].host. */
+export function dialogProblemText(problem: { path: string; text: string }): string {
+  const field = FIELDS.find(([path]) => path.test(problem.path))?.[1];
+  return field === undefined ? problemText(problem) : sentence(`${field}${lacksSubject(problem.text) ? "" : " is not valid:"} ${problem.text}`);
 }
 
 /* Cut a text of the cluster's status at the ids of apps. The ids are the parts with an odd index. */

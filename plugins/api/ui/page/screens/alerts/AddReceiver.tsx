@@ -4,6 +4,7 @@ import { setReceiver } from "../../data/alerts";
 import { useMe, useRole } from "../../data/people";
 import { ChangeDialog, Input } from "../../parts/dialog";
 import { Choice } from "../edit/fields";
+import { term, terms } from "../../text/compose";
 
 export const KINDS: Record<string, [title: string, example: string] | undefined> = {
   slack: ["Slack", "https://hooks.slack.com/services/…"],
@@ -38,7 +39,7 @@ export function AddReceiver({ group, taken, onClose }: { group?: string; taken: 
   };
   return (
     <ChangeDialog title="Add an alert" verb={taken.includes(name) ? "Replace" : "Add"} run={run} done={`${name} was saved. Send a test to check that messages arrive.`} onClose={onClose}>
-      <p>{kind === "heartbeat" ? "The leader calls this URL every minute. Your monitoring service alerts you when the calls stop." : `The receiver is notified when an app${group === undefined ? "" : ` of ${group}`} is down, and when a release, job or backup fails.`}</p>
+      <p>{kind === "heartbeat" ? "The leader calls this URL every minute. Your monitoring service alerts you when the calls stop." : terms`The receiver is notified when an app${group === undefined ? "" : ` of ${group}`} is down, and when a release, job or backup fails.`}</p>
       <Input label="Name" placeholder="team" required pattern="[a-z0-9][a-z0-9\-]*" title="Lower-case letters, digits and hyphens" {...bound("name")} />
       {taken.includes(name) && <p className="problem">This replaces the receiver that has this name.</p>}
       <Choice label="Send to" value={kind} choices={kinds.map((one) => [one, KINDS[one]?.[0] ?? one])} onChange={setKind} />
@@ -51,7 +52,7 @@ export function AddReceiver({ group, taken, onClose }: { group?: string; taken: 
           <Input label="Password" className="mono masked" {...bound("password")} />
         </div>
       )}
-      {group === undefined && kind !== "heartbeat" && <Input label={isAdmin ? "Groups (leave empty for the whole cluster)" : "Groups"} placeholder="/shop, /blog" {...bound("apps")} />}
+      {group === undefined && kind !== "heartbeat" && <Input label={term(isAdmin ? "Groups (leave empty for the whole cluster)" : "Groups")} placeholder="/shop, /blog" {...bound("apps")} />}
       <p className="hint">The URL is stored encrypted, and is never shown again.</p>
     </ChangeDialog>
   );

@@ -5,8 +5,10 @@ import { useAnswer } from "../../data/store";
 import type { AlertList, Receiver } from "../../data/types";
 import { Age, Card, Status } from "../../parts/basics";
 import { ChangeDialog, useDialog } from "../../parts/dialog";
+import { Named } from "../../parts/names";
 import { say } from "../../parts/toast";
 import { Link } from "../../router";
+import { titleOf } from "../../text/compose";
 import { isWithin } from "../../text/deletion";
 import { count, sentence } from "../../text/format";
 import { AddReceiver, KINDS } from "./AddReceiver";
@@ -62,15 +64,15 @@ export function AlertsCard({ group }: { group?: string }) {
           <li key={key}>
             <div className="grow">
               <Status tone={state === "firing" ? "bad" : "busy"}><span>{state === "firing" ? "Firing" : "Pending"}{since && <> for <Age at={since} /></>}</span></Status>
-              <div className="why">{sentence(text)}</div>
+              <div className="why"><Named text={sentence(text)} /></div>
             </div>
-            {app && !data.mutes.some((one) => one.app === app) && <button type="button" className="quiet" onClick={() => tell(mute(app, MUTE_SECONDS), `${app} is muted.`)}>Mute for 2 h</button>}
+            {app && !data.mutes.some((one) => one.app === app) && <button type="button" className="quiet" onClick={() => tell(mute(app, MUTE_SECONDS), `${titleOf(app)} is muted.`)}>Mute for 2 h</button>}
           </li>
         ))}
         {data.mutes.filter(isOwn).map(({ app, until }) => (
           <li key={app}>
-            <span className="grow muted">{app} is muted for <Age at={until} isAhead />.</span>
-            <button type="button" className="quiet" aria-label={`Unmute ${app}`} onClick={() => tell(unmute(app), `${app} is unmuted.`)}>Unmute</button>
+            <span className="grow muted">{titleOf(app)} is muted for <Age at={until} isAhead />.</span>
+            <button type="button" className="quiet" aria-label={`Unmute ${titleOf(app)}`} onClick={() => tell(unmute(app), `${titleOf(app)} is unmuted.`)}>Unmute</button>
           </li>
         ))}
       </ul>

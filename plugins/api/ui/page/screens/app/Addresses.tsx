@@ -3,6 +3,8 @@ import type { ReactNode } from "react";
 import { SERVICES, useAnswer } from "../../data/store";
 import type { AppPage, Service, ServiceAddress, ServiceList } from "../../data/types";
 import { Notice } from "../../parts/basics";
+import { Named } from "../../parts/names";
+import { composeName, speaksCompose } from "../../text/compose";
 import { count, webAddress } from "../../text/format";
 
 /* The app's service, and then the VIPs of its ports. A cluster that does not use services, and a leader that lacks them, give none. */
@@ -19,13 +21,20 @@ export function ServiceProblems({ services }: { services: Service[] }) {
   if (problems.length === 0) return null;
   return (
     <Notice title="Not all addresses work as written.">
-      {problems.map(({ host, text }, n) => <p key={n}>{host === undefined ? "" : `${host}: `}{text}</p>)}
+      {problems.map(({ host, text }, n) => <p key={n}>{host === undefined ? "" : `${host}: `}<Named text={text} /></p>)}
     </Notice>
   );
 }
 
+/* The services of a Compose project reach each other by the names in their file. */
+export function withComposeName(id: string, address: ServiceAddress): ServiceAddress {
+  const name = composeName(id);
+  const isOwn = name !== undefined && address.kind === "inner" && address.text.startsWith(id.split("/").reverse().join("."));
+  return isOwn ? { ...address, url: undefined, text: address.text.replace(/^[^:]+/, name) } : address;
+}
+
 function reach({ kind, served }: ServiceAddress): string {
-  if (kind === "inner") return served ? "inside the cluster" : "no host resolves service names";
+  if (kind === "inner") return served ? (speaksCompose() ? "inside the project" : "inside the cluster") : "no host resolves service names";
   return served ? "from outside" : "no gateway serves it";
 }
 
@@ -47,7 +56,7 @@ const NAMED_GATEWAYS = 3;
 
 export function Addresses({ services, gateways }: { services: Service[]; gateways: number }) {
   const own = services[0];
-  const all = services.flatMap((service) => service.addresses ?? []);
+  const all = services.flatMap((service) => service.addresses?.map((address) => withComposeName(service.id, address)) ?? []);
   if (own === undefined || all.length === 0) return null;
   const hasPorts = new Set(all.map((address) => address.port)).size > 1;
   const sorted = [...all.filter((address) => address.kind !== "inner"), ...all.filter((address) => address.kind === "inner")];

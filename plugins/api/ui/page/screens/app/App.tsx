@@ -24,6 +24,7 @@ import { TaskTable } from "../../parts/tasks";
 import { VolumeTable } from "../../parts/volumes";
 import { useIsOneColumn } from "../../parts/window";
 import { go, Link, toProject } from "../../router";
+import { isHolder, speaksCompose, term, terms } from "../../text/compose";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
 import { releaseCreating } from "../../text/projects";
 import { failureText, phaseText } from "../../text/releases";
@@ -31,7 +32,7 @@ import { detailsOf, withoutStep } from "../../text/sentences";
 import { BackupsCard } from "../backups/Backups";
 import { MaintenanceNotice } from "../project/Maintenance";
 import { PreviewNotice } from "../project/Preview";
-import { Actions, isSuspended } from "./actions";
+import { Actions, isSuspended, ServiceActions } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
 import { Facts } from "./Facts";
 import { Failures } from "./Failures";
@@ -57,7 +58,7 @@ function Why({ app }: { app: AppPage }) {
   const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;
   if (app.outage_why !== undefined) {
     return (
-      <Notice tone="bad" title="This app is not available." action={buttons}>
+      <Notice tone="bad" title={term("This app is not available.")} action={buttons}>
         <OutageText text={app.outage_why} />
         {app.why && app.volumes === undefined && <p><WithRuns text={sentence(withoutStep(app))} /></p>}
       </Notice>
@@ -87,6 +88,7 @@ function FailedRelease({ app: { release_failure: failure, deployment } }: { app:
   );
 }
 
+const NEXT_OF_SERVICE: Record<string, string> = { finished: "It exited with status 0. Start it to run it again.", suspended: "Its data is kept until you start it again." };
 const NEXT: Record<string, string> = {
   finished: "It exited with status 0. Restart it to run it again.",
   suspended: "Scale it up to start it again.",
@@ -105,11 +107,12 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
     return <div className="card"><Empty title="This service was removed"><p>Its volumes are kept. To run it again, add it to the Compose file and deploy.</p></Empty></div>;
   }
   if (app.tasks.length === 0) {
+    const status = app.status_now ?? app.status;
     const awaitsJob = app.wait_kind === "job" && (app.wait_app ?? app.id) === app.id;
     return (
       <div className="card">
-        <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
-          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status_now ?? app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has enough capacity"}.`}</p>
+        <Empty title={isSuspended(app) ? (speaksCompose() ? "This service is stopped" : "This app is suspended") : "No instance is running"}>
+          <p>{(speaksCompose() ? NEXT_OF_SERVICE[status] : undefined) ?? (status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[status]) ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has enough capacity"}.`}</p>
         </Empty>
       </div>
     );
@@ -197,12 +200,17 @@ export function App({ id }: { id: string }) {
   const isOneColumn = useIsOneColumn();
   /* No news says that canaries are up or that their watch has ended, and the user waits for that. */
   useBrisk(app?.deployment?.phase === "canaries" || app?.deployment?.phase === "watching");
+  /* The project's screen shows its shared volumes. */
+  const isOnlyVolumes = isHolder(id) && app !== undefined;
+  useEffect(() => {
+    if (isOnlyVolumes) go(toProject(groupOf(id)), true);
+  }, [id, isOnlyVolumes]);
   if (app === undefined) {
     if (error === undefined || mayBeProject) return <Loading />;
     return error.status === 404 ? (
       <>
-        <Empty title={`There is no app ${id}`}>
-          <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link><For least="deployer" group={id}> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link></For>.</p>
+        <Empty title={terms`There is no app ${id}`}>
+          <p>Somebody may have deleted it. <Link to="/apps">{term("Show all apps")}</Link>{!speaksCompose() && <For least="deployer" group={id}> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link></For>}.</p>
         </Empty>
         <div className="stack">
           <Volumes id={id} />
@@ -210,10 +218,10 @@ export function App({ id }: { id: string }) {
         </div>
       </>
     ) : (
-      <Notice tone="bad" title="Could not load the app."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title={term("Could not load the app.")}><p>{error.message}</p></Notice>
     );
   }
-  if (isAwaited) return <Loading />;
+  if (isAwaited || isOnlyVolumes) return <Loading />;
   const releases = project && <ServiceReleases app={app} project={project} />;
   return (
     <ShownProject.Provider value={project}>
@@ -223,7 +231,7 @@ export function App({ id }: { id: string }) {
           <h1>{nameOf(id)} <AppStatusMark app={marked ?? app} /></h1>
         </div>
         <span className="grow" />
-        <Actions app={app} />
+        {project ? <ServiceActions app={app} project={project} /> : <Actions app={app} />}
       </div>
       {project?.maintenance && <MaintenanceNotice id={project.id} maintenance={project.maintenance} />}
       {project?.preview && <PreviewNotice preview={project.preview} />}

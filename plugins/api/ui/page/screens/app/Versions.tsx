@@ -1,6 +1,6 @@
 /* The versions of an app: what each has changed, whether its release succeeded, and buttons
  * to go back. */
-import { useEffect, useState } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { inUrl, replaceApp } from "../../data/changes";
 import { ask, Failed } from "../../data/http";
 import type { SomeVersion } from "../../data/partial";
@@ -13,6 +13,7 @@ import { ChangeDialog } from "../../parts/dialog";
 import { WithRuns } from "../../parts/jobs";
 import { Evidence, FailedInstance } from "../../parts/releases";
 import { splitsData, SplitWarning } from "../../parts/scaling";
+import { term, terms } from "../../text/compose";
 import { differences, secretsBack, versionText } from "../../text/differences";
 import { exactMoment, moment, nameOf, sentence } from "../../text/format";
 import { othersIn } from "../../text/sentences";
@@ -29,7 +30,17 @@ const RELEASES: Record<string, [Tone, string]> = {
 
 const titleOf = (v: SomeVersion): string => (v.number === undefined ? `the version of ${moment(v.version)}` : `version ${v.number}`);
 
-function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; versions: SomeVersion[]; to: SomeVersion; onClose: () => void }) {
+interface BackProps {
+  app: AppPage;
+  versions: SomeVersion[];
+  to: SomeVersion;
+  /* For a Compose service: the release that has the version, and what a return to it undoes. */
+  release?: { number: number; undone: ReactNode };
+  onClose: () => void;
+}
+
+export function GoBack({ app: atFirst, versions, to, release, onClose }: BackProps) {
+  const title = release ? `release ${release.number}` : titleOf(to);
   /* The app as the dialog describes it. It does not follow the news, so that the user confirms
    * only what they have read. */
   const [app, setApp] = useState(atFirst);
@@ -44,20 +55,20 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
     if (now.version !== app.version || (now.deployment && now.deployment.id !== app.deployment?.id)) {
       setAnswer({});
       setApp(now);
-      throw new Failed(409, "The app has changed since this dialog opened, so nothing was done. Review the changes, and confirm if you still want to roll back.");
+      throw new Failed(409, term("The app has changed since this dialog opened, so nothing was done. Review the changes, and confirm if you still want to roll back."));
     }
     /* A release that is stuck is the usual reason to go back, so the dialog does not ask twice. */
     await replaceApp(app.id, next ?? {}, force || Boolean(now.deployment), to.version);
   };
   return (
-    <ChangeDialog title={`Roll back to ${titleOf(to)}?`} verb="Roll back" isReady={next !== undefined} run={run} done={`${nameOf(app.id)} is rolling back to ${titleOf(to)}.`} onClose={onClose}>
-      {to.release === "failed" && <p className="problem">The release of this version failed.</p>}
+    <ChangeDialog title={`Roll back ${release ? `${nameOf(app.id)} ` : ""}to ${title}?`} verb="Roll back" isReady={next !== undefined} run={run} done={`${nameOf(app.id)} is rolling back to ${title}.`} onClose={onClose}>
+      {to.release === "failed" && !release && <p className="problem">The release of this version failed.</p>}
       {app.deployment && <p>This stops the deployment that is running.</p>}
-      {others !== "" && <p className="problem">That deployment also changes {others}, which may be left partially updated. To roll back all of its apps, roll back the deployment instead.</p>}
+      {others !== "" && <p className="problem">{terms`That deployment also changes ${others}, which may be left partially updated. To roll back all of its apps, roll back the deployment instead.`}</p>}
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
       {next && splitsData(app.definition, next) && <SplitWarning ids={[app.id]} />}
-      {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
-      {kept.length > 0 && <p>These settings are kept, because they were added manually or protect the app: {kept.join(", ")}.</p>}
+      {release ? release.undone : next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
+      {kept.length > 0 && <p>{terms`These settings are kept, because they were added manually or protect the app: ${kept.join(", ")}.`}</p>}
       {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}
       <ApplyNote id={app.id} />
     </ChangeDialog>

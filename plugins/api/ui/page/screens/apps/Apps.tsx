@@ -12,11 +12,13 @@ import { Attention, Outages } from "../../parts/outages";
 import { For } from "../../parts/role";
 import { onArrow, useMedia, usePart } from "../../parts/window";
 import { go, Link, toApp, toNode, toProject, usePlace } from "../../router";
+import { speaksCompose, term, terms } from "../../text/compose";
 import { type Domain, hasDomain } from "../../text/domains";
 import { count, nameOf, whole } from "../../text/format";
 import { sortedBy } from "../../text/order";
+import { isListed } from "../../text/projects";
 import { sumUpApps } from "../../text/sentences";
-import { type Filter, filterOf, healthOf, isShown, labelText, type Line, linesOf, wordsOf } from "./filter";
+import { type Filter, filterOf, healthOf, isShown, labelsOf, labelText, type Line, linesOf, wordsOf } from "./filter";
 import { GroupActions } from "./GroupActions";
 import { AppLine, GroupLine, Heads, heightOf } from "./rows";
 
@@ -55,7 +57,7 @@ function Choice({ name, all, value, options }: { name: string; all: string; valu
 
 function Chips({ apps, filter }: { apps: AppRow[]; filter: Filter }) {
   const statuses = new Map(countBy(apps, (app) => [app.status]));
-  const labels = useMemo(() => countBy(apps, (app) => Object.entries(app.labels ?? {}).map(([k, v]) => labelText(k, v))), [apps]);
+  const labels = useMemo(() => countBy(apps, (app) => labelsOf(app).map(([k, v]) => labelText(k, v))), [apps]);
   const healths = countBy(apps.filter((app) => app.has_checks), (app) => [healthOf(app)]);
   const chip = (status: string, text: string, n: number) => (
     <button key={text} type="button" className={`chip ${filter.status === status ? "on" : ""}`} aria-pressed={filter.status === status} onClick={() => choose("status", status)}>
@@ -69,7 +71,7 @@ function Chips({ apps, filter }: { apps: AppRow[]; filter: Filter }) {
       <Choice name="health" all="Health" value={filter.health} options={healths} />
       <Choice name="label" all="Label" value={filter.label} options={labels} />
       {filter.group !== "" && (
-        <button type="button" className="chip on" onClick={() => choose("group", "")} aria-label={`Show all groups, not only ${filter.group}`}>
+        <button type="button" className="chip on" onClick={() => choose("group", "")} aria-label={terms`Show all groups, not only ${filter.group}`}>
           {filter.group} <span className="n" aria-hidden="true">×</span>
         </button>
       )}
@@ -156,7 +158,7 @@ export function Apps() {
   const { apps, error } = useAppsWithCertificates();
   const [closed, setClosed] = useState<ReadonlySet<string>>(new Set());
   const words = useMemo(() => wordsOf(filter.text), [filter.text]);
-  const inGroup = useMemo(() => (apps ?? []).filter((app) => filter.group === "" || app.id.startsWith(`${filter.group}/`)), [apps, filter.group]);
+  const inGroup = useMemo(() => (apps ?? []).filter((app) => isListed(app) && (filter.group === "" || app.id.startsWith(`${filter.group}/`))), [apps, filter.group]);
   const domains = useDomains(words.length > 0);
   const shown = useMemo(() => inGroup.filter((app) => isShown(app, filter, words, domains.get(app.id))), [inGroup, filter, words, domains]);
   /* During a search, all groups are open, so that no match is hidden. */
@@ -168,19 +170,19 @@ export function Apps() {
     });
 
   if (apps === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the apps."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="bad" title={term("Could not load the apps.")}><p>{error.message}</p></Notice>;
   }
   return (
     <>
       <div className="top">
         <div>
-          <h1>{filter.group === "" ? "Apps" : filter.group}</h1>
+          <h1>{filter.group === "" ? term("Apps") : filter.group}</h1>
           {apps.length > 0 && <p>{sumUpApps(inGroup)} <Attention /></p>}
         </div>
         <span className="grow" />
         {filter.group !== "" && <Link className="button" to={toProject(filter.group)}>Open project</Link>}
-        {filter.group !== "" && <For least="deployer" group={filter.group}><GroupActions group={filter.group} apps={inGroup} /></For>}
-        {apps.length > 0 && <For least="deployer"><Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link></For>}
+        {filter.group !== "" && !speaksCompose() && <For least="deployer" group={filter.group}><GroupActions group={filter.group} apps={inGroup} /></For>}
+        {apps.length > 0 && !speaksCompose() && <For least="deployer"><Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link></For>}
       </div>
       <Outages />
       <FailingCertificates />
@@ -189,15 +191,15 @@ export function Apps() {
       <FoundDomains domains={shown.flatMap((app) => domains.get(app.id) ?? [])} words={words} />
       {apps.length === 0 && <NoApps />}
       {apps.length > 0 && lines.length === 0 && (
-        <Empty title="No app matches">
+        <Empty title={term("No app matches")}>
           <p>
             {filter.text === "" ? "Choose other filters, or" : `Nothing contains "${filter.text}". Try fewer words, or`}{" "}
-            <Link to="/apps">show all apps</Link>.
+            <Link to="/apps">{term("show all apps")}</Link>.
           </p>
         </Empty>
       )}
       {lines.length > 0 && <Table lines={lines} sort={filter.sort} onFold={fold} />}
-      <p className="sr-only" role="status">{filter.text === "" ? "" : `${count(shown.length, "app matches", "apps match")}${shown.length > 0 ? `, such as ${nameOf(shown[0].id)}` : ""}`}</p>
+      <p className="sr-only" role="status">{filter.text === "" ? "" : `${count(shown.length, term("app matches"), term("apps match"))}${shown.length > 0 ? `, such as ${nameOf(shown[0].id)}` : ""}`}</p>
     </>
   );
 }

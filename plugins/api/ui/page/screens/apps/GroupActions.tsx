@@ -12,10 +12,10 @@ import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
 import { isMore, SplitWarning } from "../../parts/scaling";
 import { Link, toProject } from "../../router";
+import { pathOfJob } from "../../text/compose";
 import { isWithin } from "../../text/deletion";
 import { hasRole } from "../../text/domains";
 import { count } from "../../text/format";
-import { pathOfJob } from "../../text/projects";
 import { isUsersOwn } from "../../text/secrets";
 
 interface Props {

@@ -1,9 +1,11 @@
 /* Which apps the list shows, and in which order. All settings come from the query of the
  * page's address. */
 import type { AppRow } from "../../data/types";
+import { titleOf } from "../../text/compose";
 import { type Domain, hasDomain } from "../../text/domains";
 import { groupOf, nameOf } from "../../text/format";
 import { sortedBy } from "../../text/order";
+import { statusWord } from "../../text/sentences";
 
 export interface Filter {
   text: string;
@@ -27,15 +29,18 @@ export function healthOf(app: AppRow): string {
 
 export const labelText = (key: string, value: string): string => (value === "" ? key : `${key}: ${value}`);
 
+/* The translation of a Compose file adds labels that its user has not written. */
+export const labelsOf = (app: AppRow): [string, string][] => Object.entries(app.labels ?? {}).filter(([key]) => app.compose_name === undefined || !key.startsWith("MUSTER_"));
+
 function hasLabel(app: AppRow, wanted: string): boolean {
-  return Object.entries(app.labels ?? {}).some(([key, value]) => labelText(key, value) === wanted);
+  return labelsOf(app).some(([key, value]) => labelText(key, value) === wanted);
 }
 
 /* Every word must occur in the app's id, image, command, status, container names, labels or domains. */
 function matches(app: AppRow, words: string[], domains: Domain[]): boolean {
   if (words.length === 0) return true;
-  const labels = Object.entries(app.labels ?? {}).flat();
-  const text = [app.id, app.image, app.cmd, app.status, app.symptom, ...(app.containers ?? []), ...labels].join(" ").toLowerCase();
+  const labels = labelsOf(app).flat();
+  const text = [app.id, titleOf(app.id), app.image, app.cmd, statusWord(app.status, app.compose_name !== undefined), app.symptom, ...(app.containers ?? []), ...labels].join(" ").toLowerCase();
   return words.every((word) => text.includes(word) || hasDomain(domains, word));
 }
 

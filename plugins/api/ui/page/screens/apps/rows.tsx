@@ -4,8 +4,11 @@ import { memo } from "react";
 import type { AppRow } from "../../data/types";
 import { Age, Meter } from "../../parts/basics";
 import { AppStatusMark, Instances, wordOf } from "../../parts/instances";
+import { Named } from "../../parts/names";
 import { Link, toApp, toProject } from "../../router";
+import { term, terms, titleOf } from "../../text/compose";
 import { count, nameOf, sentence } from "../../text/format";
+import { withServiceNames } from "../../text/projects";
 import { whyText } from "../../text/sentences";
 import { bytesUsage, cpuUsage } from "../../text/usage";
 import { labelText, type Line } from "./filter";
@@ -23,7 +26,7 @@ export function heightOf(line: Line, isNarrow: boolean): number {
 }
 
 function Why({ app, isNarrow }: { app: AppRow; isNarrow: boolean }) {
-  return app.why ? <div className={isLong(app.why, isNarrow) ? "why long" : "why"} title={app.why}>{sentence(whyText(app, app.id))}</div> : null;
+  return app.why ? <div className={isLong(app.why, isNarrow) ? "why long" : "why"} title={withServiceNames(undefined, app.why)}><Named text={sentence(whyText(app, app.id))} /></div> : null;
 }
 
 const COLUMNS: [string, string, string][] = [
@@ -42,7 +45,7 @@ export function Heads({ sort, onSort }: { sort: string; onSort: (order: string) 
         {COLUMNS.map(([order, title, kind]) => (
           <th key={title} className={`${kind} c-${title.toLowerCase()}`} scope="col" aria-sort={sort === order ? (order === "" ? "ascending" : "descending") : undefined}>
             <button type="button" className={`sort ${sort === order ? "on" : ""}`} onClick={() => onSort(sort === order ? "" : order)}>
-              {title}
+              {term(title)}
             </button>
           </th>
         ))}
@@ -77,10 +80,10 @@ export const AppLine = memo(function AppLine({ line, index, height, onLabel }: A
   return (
     <tr aria-rowindex={index} style={{ height }}>
       <td className={isInGroup ? "indent" : ""}>
-        <Link className="name" to={toApp(app.id)} title={app.id}>{isInGroup ? nameOf(app.id) : app.id.slice(1)}</Link>
+        <Link className="name" to={toApp(app.id)} title={titleOf(app.id)}>{isInGroup ? nameOf(app.id) : titleOf(app.id).replace(/^\//, "")}</Link>
         {app.containers !== undefined && <span className="label wide" title={`Containers: ${app.containers.join(", ")}`}>pod</span>}
         {labels.map(([key, value]) => (
-          <button key={key} type="button" className="label wide" title={`Show all apps with ${labelText(key, value)}`} onClick={() => onLabel(labelText(key, value))}>
+          <button key={key} type="button" className="label wide" title={terms`Show all apps with ${labelText(key, value)}`} onClick={() => onLabel(labelText(key, value))}>
             {value === "" ? key : value}
           </button>
         ))}
@@ -117,11 +120,11 @@ export function GroupLine({ line, index, width, onFold }: { line: GroupEntry; in
       <td colSpan={width}>
         <button type="button" className="fold" aria-expanded={!line.isClosed} onClick={() => onFold(line.group)}>
           <span className="arrow" aria-hidden="true" />
-          {line.group}
+          {line.apps[0]?.compose_name === undefined ? line.group : line.group.slice(1)}
         </button>
         <Link className="open" to={toProject(line.group)} aria-label={`Open project ${line.group}`}>Open project</Link>
-        <Link className="only wide" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={`Filter by group ${line.group}`}>filter</Link>
-        {line.isClosed && <span className="muted">{[count(line.apps.length, "app"), ...urgent].join(", ")}</span>}
+        <Link className="only wide" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={terms`Filter by group ${line.group}`}>filter</Link>
+        {line.isClosed && <span className="muted">{[count(line.apps.length, term("app")), ...urgent].join(", ")}</span>}
       </td>
     </tr>
   );

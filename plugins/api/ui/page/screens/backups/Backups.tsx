@@ -6,9 +6,11 @@ import { useAnswer, useBrisk } from "../../data/store";
 import type { BackupList, SavedInstance, Volume } from "../../data/types";
 import { Age, Card, Status } from "../../parts/basics";
 import { ChangeDialog, useDialog } from "../../parts/dialog";
+import { Named } from "../../parts/names";
 import { For } from "../../parts/role";
 import { isPin } from "../../parts/volumes";
-import { count, moment, nameOf, sentence, size } from "../../text/format";
+import { isHolder, term, terms } from "../../text/compose";
+import { count, groupOf, moment, nameOf, sentence, size } from "../../text/format";
 import { RestoreBackup, SetUpBackups } from "./dialogs";
 
 type Operation = BackupList["operations"][number];
@@ -19,13 +21,13 @@ const isRunning = ({ state }: Operation) => state !== "done" && state !== "faile
 
 function Progress({ operation: o }: { operation: Operation }) {
   const noun = NOUNS[o.kind] ?? o.kind;
-  const why = isRunning(o) ? o.note : o.reason ?? (o.down ? "The data is in place, but the app has not started" : undefined);
+  const why = isRunning(o) ? o.note : o.reason ?? (o.down ? term("The data is in place, but the app has not started") : undefined);
   return (
     <div className="why" role="status">
       {isRunning(o) ? <Status tone="busy">A {noun} is running</Status> : (
         <Status tone={o.state === "done" && !o.down ? "good" : "bad"}><span>The {noun} {o.state === "done" ? "completed" : "failed"} <Age at={o.ended} suffix=" ago" /></span></Status>
       )}
-      {why && <div>{sentence(why)}</div>}
+      {why && <div><Named text={sentence(why)} /></div>}
     </div>
   );
 }
@@ -51,10 +53,10 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
         <span className="name">{name}</span>
         <div className="why">{instance && host && `On ${host}. `}{backups.length === 0 ? "No backup yet" : count(backups.length, "backup")} in {to}{next && <>, next in <Age at={next} isAhead /></>}.</div>
         {newest && <Progress operation={newest} />}
-        {lacks.map(({ path, message }) => <div key={path} className="problem">{sentence(message)}</div>)}
+        {lacks.map(({ path, message }) => <div key={path} className="problem"><Named text={sentence(message)} /></div>)}
       </div>
       <For least="deployer" group={app}>
-        <button type="button" aria-label={`Back up now: ${name}`} onClick={() => ask("backup", "Back up", `Its volumes are saved to ${to}. The app may be paused briefly while the latest changes are copied.`)}>Back up now</button>
+        <button type="button" aria-label={`Back up now: ${name}`} onClick={() => ask("backup", "Back up", terms`Its volumes are saved to ${to}. The app may be paused briefly while the latest changes are copied.`)}>Back up now</button>
       </For>
       {backups.length > 0 && (
         <ul className="saved" aria-label={`Backups of ${name}`}>
@@ -62,7 +64,7 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
             <li key={one.id}>
               <span className="grow"><time dateTime={one.time}>{moment(one.time)}</time> <span className="muted">{one.bytes !== undefined && `· ${size(one.bytes)}`} <span className="wide">· <code>{one.id.slice(0, 8)}</code></span></span></span>
               <For least="deployer" group={app}>
-                <button type="button" className="quiet" aria-label={`Verify ${one.id.slice(0, 8)}`} onClick={() => ask("verify", "Verify", "A host restores this backup into a temporary copy. The app and its data are not affected.", one.id)}>Verify</button>
+                <button type="button" className="quiet" aria-label={`Verify ${one.id.slice(0, 8)}`} onClick={() => ask("verify", "Verify", term("A host restores this backup into a temporary copy. The app and its data are not affected."), one.id)}>Verify</button>
               </For>
               <For least="operator" group={app}>
                 <button type="button" className="quiet" aria-label={`Restore ${one.id.slice(0, 8)}`} onClick={() => open(<RestoreBackup saved={saved} instance={instance} backup={one} onClose={close} />)}>Restore</button>
@@ -108,7 +110,7 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
           <li key={n}>
             <div className="grow">
               <span className="name">{nameOf(app)}</span>
-              <div className="why">A removed instance has {count(backups.length, "backup")} in {to}, the last one <Age at={backups[0].time} suffix=" ago" />. See <code>muster volume backups {app.slice(1)}</code>.</div>
+              <div className="why">A removed instance has {count(backups.length, "backup")} in {to}, the last one <Age at={backups[0].time} suffix=" ago" />. See <code>muster volume backups {(isHolder(app) ? groupOf(app) : app).slice(1)}</code>.</div>
             </div>
           </li>
         ))}

@@ -7,6 +7,7 @@ import { useAnswer } from "../../data/store";
 import type { BackupTargetList, SavedBackup, SavedInstance } from "../../data/types";
 import { AdditionNote } from "../../parts/applied";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { term, titleOf } from "../../text/compose";
 import { exactMoment } from "../../text/format";
 import { Choice } from "../edit/fields";
 import { AddTarget } from "./Targets";
@@ -32,7 +33,7 @@ export function SetUpBackups({ app, name, onClose }: { app: string; name: string
         <>
           <Choice label="Target" value={to} choices={names.map((one) => [one, one])} onChange={setChosen} />
           <Choice label="Schedule" value={schedule} choices={SCHEDULES} onChange={setSchedule} />
-          <p>No instances are restarted. Each backup pauses the app for at most 10 seconds.</p>
+          <p>{term("No instances are restarted. Each backup pauses the app for at most 10 seconds.")}</p>
           <AdditionNote id={app} yaml={`backup:\n  to: "${to}"\n  schedule: "${schedule}"`} />
         </>
       )}
@@ -46,8 +47,8 @@ export function RestoreBackup({ saved, instance, backup, onClose }: { saved: Sav
   const name = savedName(saved);
   return (
     <ChangeDialog title={`Restore ${name} from a backup?`} verb="Restore" isGrave isReady={typed === name} run={() => orderOperation({ kind: "restore", app, instance, backup: backup.id })} done={`The restore of ${name} has started.`} onClose={onClose}>
-      <p>{instance === undefined && "One standby, or each lost instance, of "}{saved.onlyVolumes ? name : app} is restored to the backup from <b>{exactMoment(backup.time)}</b>. Data written since then is not included.</p>
-      {!lost && <p>The instance restarts when the download is complete. Its current data becomes a kept volume, which you can restore to undo this.</p>}
+      <p>{instance === undefined && "One standby, or each lost instance, of "}{saved.onlyVolumes ? name : titleOf(app)} is restored to the backup from <b>{exactMoment(backup.time)}</b>. Data written since then is not included.</p>
+      {!lost && <p>{saved.onlyVolumes ? "The services that mount it restart" : "The instance restarts"} when the download is complete. The current data becomes a kept volume, which you can restore to undo this.</p>}
       {path && <p className="problem">This backup contains only the dump file {path}, which must be imported after the restore.</p>}
       <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
     </ChangeDialog>

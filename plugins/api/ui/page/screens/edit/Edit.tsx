@@ -106,7 +106,7 @@ function Editor({ start, id }: EditorProps) {
           <button type="submit" className="first" disabled={!canSave} title="Ctrl Enter">{verb}</button>
         </div>
         {error !== null && !isMended && (
-          <Notice tone="bad" title={problems.length > 0 ? "The definition is not valid." : sentence(error.message)}>
+          <Notice tone="bad" title={problems.length > 0 ? "The definition is not valid." : `Saving failed. ${sentence(error.message)}`}>
             {elsewhere.map((p) => <p key={p.path + p.text}><Breakable text={problemText(p)} /></p>)}
             {problems.length > elsewhere.length && <p>Fix the highlighted fields below.</p>}
           </Notice>

@@ -5,11 +5,12 @@ import type { JobDefinition, JobPage } from "../../data/types";
 import { Age, Empty, Loading, Notice, Warnings } from "../../parts/basics";
 import { DefinitionCard } from "../../parts/definition";
 import { NoAnswer, StateMark } from "../../parts/jobs";
+import { Named } from "../../parts/names";
 import { Link, toApp, toJob, toProject } from "../../router";
+import { pathOfJob, term, titleOf } from "../../text/compose";
 import { labelTexts, runFactsOf, withSummary } from "../../text/definition";
 import { groupOf, nameOf, whole } from "../../text/format";
 import { verdictOf, viewerTime, zoneTime } from "../../text/jobs";
-import { pathOfJob } from "../../text/projects";
 import { Actions } from "./actions";
 import { Runs } from "./Runs";
 
@@ -40,8 +41,8 @@ function Dependencies({ ids, waitsFor }: { ids: string[]; waitsFor: string | nul
   return (
     <section className="card pad">
       <h2>Runs after</h2>
-      <div className="facts">{ids.map((id) => <Link key={id} to={toJob(id)}>{id}</Link>)}</div>
-      {waitsFor !== null && <p className="why">{waitsFor}</p>}
+      <div className="facts">{ids.map((id) => <Link key={id} to={toJob(id)}>{titleOf(id)}</Link>)}</div>
+      {waitsFor !== null && <p className="why"><Named text={waitsFor} /></p>}
     </section>
   );
 }
@@ -50,8 +51,8 @@ function Facts({ job: { id, definition, compose_summary } }: { job: JobPage }) {
   const { like } = definition.run;
   const labels = labelTexts(definition.labels, compose_summary);
   return (
-    <DefinitionCard key={id} name={id} factsOf={({ run }) => withSummary(runFactsOf(run), compose_summary)} json={definition}>
-      {like !== undefined && <div><dt>Based on app</dt><dd><Link to={toApp(like)}>{like}</Link></dd></div>}
+    <DefinitionCard key={id} name={titleOf(id)} factsOf={({ run }) => withSummary(runFactsOf(run), compose_summary)} json={definition}>
+      {like !== undefined && <div><dt>{term("Based on app")}</dt><dd><Link to={toApp(like)}>{titleOf(like)}</Link></dd></div>}
       {labels.length > 0 && <div><dt>Labels</dt><dd>{labels.map((text) => <span key={text} className="label" title={text}>{text}</span>)}</dd></div>}
     </DefinitionCard>
   );
@@ -90,7 +91,7 @@ export function Job({ id }: { id: string }) {
         <Actions job={job} />
       </div>
       {error !== undefined && <NoAnswer error={error} isStale />}
-      {why === job.waitsFor && <Notice title="The schedule cannot start runs."><p>{why}</p></Notice>}
+      {why === job.waitsFor && <Notice title="The schedule cannot start runs."><p><Named text={why} /></p></Notice>}
       <Warnings texts={job.warnings} />
       <div className="two">
         <div className="stack job-runs"><Runs job={job} /></div>

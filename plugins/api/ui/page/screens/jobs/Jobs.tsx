@@ -6,8 +6,10 @@ import { useAnswer } from "../../data/store";
 import type { BriefJob, BriefJobList } from "../../data/types";
 import { Age, Empty, Loading } from "../../parts/basics";
 import { NoAnswer, StateMark } from "../../parts/jobs";
+import { Named } from "../../parts/names";
 import { onArrow, useMedia, usePart } from "../../parts/window";
 import { go, Link, toJob, usePlace } from "../../router";
+import { titleOf } from "../../text/compose";
 import { count, whole } from "../../text/format";
 import { STATES, sumUpJobs, type Verdict, verdictOf } from "../../text/jobs";
 import { sortedBy } from "../../text/order";
@@ -40,11 +42,11 @@ export function When({ job: { schedule, dependencyCount, once } }: { job: BriefJ
 
 function JobLine({ row: { job, state, why }, index, height }: { row: Row; index: number; height: number }) {
   const { lastRun, activeRun } = job;
-  const status = <><StateMark state={state}>{activeRun && <> for <Age at={activeRun.createdAt} /></>}</StateMark>{why !== "" && <div className="why long" title={why}>{why}</div>}</>;
+  const status = <><StateMark state={state}>{activeRun && <> for <Age at={activeRun.createdAt} /></>}</StateMark>{why !== "" && <div className="why long" title={why}><Named text={why} /></div>}</>;
   return (
     <tr aria-rowindex={index} style={{ height }}>
       <td>
-        <Link className="name" to={toJob(job.id)} title={job.id}>{job.id}</Link>
+        <Link className="name" to={toJob(job.id)} title={titleOf(job.id)}>{titleOf(job.id)}</Link>
         <div className="narrow">{status}</div>
       </td>
       <td className="wide">{status}</td>
@@ -82,7 +84,7 @@ function Table({ rows }: { rows: Row[] }) {
   );
 }
 
-const searchText = ({ job, state }: Row) => `${job.id} ${STATES[state][1]} ${job.schedule?.cron ?? ""} ${job.schedule?.timezone ?? ""}`.toLowerCase();
+const searchText = ({ job, state }: Row) => `${job.id} ${titleOf(job.id)} ${STATES[state][1]} ${job.schedule?.cron ?? ""} ${job.schedule?.timezone ?? ""}`.toLowerCase();
 
 export function Jobs() {
   const { query } = usePlace();

@@ -7,9 +7,11 @@ import type { Attempt, JobPage, Run, RunList } from "../../data/types";
 import { Age, Empty, Loading, Notice } from "../../parts/basics";
 import { Inside } from "../../parts/inside";
 import { StateMark } from "../../parts/jobs";
+import { Named } from "../../parts/names";
 import { stateWord } from "../../parts/tasks";
 import { onArrow } from "../../parts/window";
 import { Link, toJob, toNode, toTask, usePlace } from "../../router";
+import { term } from "../../text/compose";
 import { count, exactMoment, sentence, shortTask } from "../../text/format";
 import { causeOf, isActive, runState, tookText, viewerTime, whyOf } from "../../text/jobs";
 import { Stop } from "./actions";
@@ -47,12 +49,12 @@ function ChosenRun({ job, run, title, task }: { job: JobPage; run: Run; title: s
         {isActive(run) && <button type="button" className="grave" disabled={job.mayChange === false} onClick={() => setStopping(true)}>Stop</button>}
         {isStopping && <Stop job={job} run={run.id} onClose={() => setStopping(false)} />}
       </div>
-      {why !== "" && <Notice tone={isActive(run) ? "busy" : runState(run) === "stopped" ? "off" : "bad"} title={why} />}
+      {why !== "" && <Notice tone={isActive(run) ? "busy" : runState(run) === "stopped" ? "off" : "bad"} title={<Named text={why} />} />}
       {attempt !== undefined && (
         <>
           <AttemptOutput key={attempt.id} attempt={attempt} framework={run.frameworkId} />
           <p className="why">
-            Task <Link className="mono" to={toTask(attempt.id)}>{shortTask(attempt.id)}</Link>
+            {term("Task")} <Link className="mono" to={toTask(attempt.id)}>{shortTask(attempt.id)}</Link>
             {attempt.agentId !== null && <> on <Link to={toNode(attempt.agentId)}>{attempt.host ?? attempt.agentId}</Link></>}
             {attempt.startedAt !== null && <>, started <Time at={attempt.startedAt} /></>}. {attempt.message && sentence(attempt.message)}
           </p>
@@ -86,7 +88,7 @@ function Table({ job, runs, chosen }: { job: string; runs: Run[]; chosen?: strin
                 {run.missedCount > 1 && ` ${count(run.missedCount, "time")}`}
                 {run.attempts > 1 && (run.status === "SUCCESS" || runState(run) === "running") && ` in attempt ${run.attempts}`}
               </StateMark>
-              <div className="why wide">{whyOf(run)}</div>
+              <div className="why wide"><Named text={whyOf(run)} /></div>
             </td>
             <td className="wide">{causeOf(run)}</td>
             <td className="wide num"><Took run={run} /></td>

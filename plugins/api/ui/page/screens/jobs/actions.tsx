@@ -4,6 +4,7 @@ import { deleteJob, startJob, stopRun } from "../../data/changes";
 import type { BriefRun, JobPage } from "../../data/types";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { go, toJob } from "../../router";
+import { composeName, pathOfJob, term } from "../../text/compose";
 import { count } from "../../text/format";
 import { newRunId } from "../../text/jobs";
 
@@ -12,11 +13,13 @@ interface Props {
   onClose: () => void;
 }
 
+const nameOfJob = (id: string) => composeName(pathOfJob(id)) ?? id;
+
 export function Start({ job: { id, activeRuns }, onClose }: { job: { id: string; activeRuns: BriefRun[] }; onClose: () => void }) {
   /* If the answer gets lost in a failover, a second click starts no second run. */
   const [run] = useState(newRunId);
   return (
-    <ChangeDialog title={`Start ${id}?`} verb="Start" run={() => startJob(id, run)} done={`A run of ${id} is starting.`} onDone={() => go(toJob(id, run))} onClose={onClose}>
+    <ChangeDialog title={`Start ${nameOfJob(id)}?`} verb="Start" run={() => startJob(id, run)} done={`A run of ${nameOfJob(id)} is starting.`} onDone={() => go(toJob(id, run))} onClose={onClose}>
       <p>{activeRuns.length === 0 ? "One run starts now." : `${count(activeRuns.length, "run is", "runs are")} already active. The new run starts anyway.`}</p>
     </ChangeDialog>
   );
@@ -26,9 +29,9 @@ function Delete({ job: { id, activeRuns }, onClose }: Props) {
   const [typed, setTyped] = useState("");
   const stopsRuns = activeRuns.length > 0;
   return (
-    <ChangeDialog title={`Delete the job ${id}?`} verb="Delete" isGrave isReady={typed === id} run={() => deleteJob(id, stopsRuns)} done={`The job ${id} is deleted.`} onDone={() => go("/jobs")} onClose={onClose}>
+    <ChangeDialog title={`Delete the job ${nameOfJob(id)}?`} verb="Delete" isGrave isReady={typed === nameOfJob(id)} run={() => deleteJob(id, stopsRuns)} done={`The job ${nameOfJob(id)} is deleted.`} onDone={() => go("/jobs")} onClose={onClose}>
       <p>This {stopsRuns && `stops ${count(activeRuns.length, "active run")}, and `}removes the job with its schedule and its history. This cannot be undone.</p>
-      <TypeToConfirm name={id} typed={typed} onChange={setTyped} />
+      <TypeToConfirm name={nameOfJob(id)} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );
 }
@@ -36,8 +39,8 @@ function Delete({ job: { id, activeRuns }, onClose }: Props) {
 export function Stop({ job, run, onClose }: Props & { run: string }) {
   const [isForced, setForced] = useState(false);
   return (
-    <ChangeDialog title={`Stop this run of ${job.id}?`} verb="Stop" isGrave run={() => stopRun(job.id, run, isForced)} done="The run is being stopped." onClose={onClose}>
-      <p>The run <span className="mono">{run}</span> counts as failed, and is not retried.{isForced && " Its task may keep running until its host is reachable again."}</p>
+    <ChangeDialog title={`Stop this run of ${nameOfJob(job.id)}?`} verb="Stop" isGrave run={() => stopRun(job.id, run, isForced)} done="The run is being stopped." onClose={onClose}>
+      <p>The run <span className="mono">{run}</span> counts as failed, and is not retried.{isForced && term(" Its task may keep running until its host is reachable again.")}</p>
       <label className="check">
         <input type="checkbox" checked={isForced} onChange={(e) => setForced(e.target.checked)} /> Force stop, even if the host is unreachable
       </label>

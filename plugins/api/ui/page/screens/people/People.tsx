@@ -6,6 +6,7 @@ import type { Account, TokenList, UserList } from "../../data/types";
 import { Age, Loading, Notice, Status, type Tone } from "../../parts/basics";
 import { ChangeDialog } from "../../parts/dialog";
 import { AskRights, ShowMade } from "./dialogs";
+import { term } from "../../text/compose";
 
 const TONES: Record<Account["state"], Tone> = { invited: "busy", active: "good", expiring: "busy", expired: "off", revoked: "off", suspended: "bad" };
 const hasEnded = (one: Account) => TONES[one.state] === "off";
@@ -14,7 +15,7 @@ function RightsOf({ one }: { one: Account }) {
   const spaced = (list: string) => list.split(",").join(", ");
   return (
     <>
-      {one.role}{one.apps && ` in ${one.apps === "/" ? "all groups" : spaced(one.apps)}`}
+      {one.role}{one.apps && ` in ${one.apps === "/" ? term("all groups") : spaced(one.apps)}`}
       {one.hosts && <div className="why">domains {spaced(one.hosts)}</div>}
       {one.ports && <div className="why">ports {spaced(one.ports)}</div>}
     </>
@@ -84,7 +85,7 @@ export function People() {
             <Accounts kind="User" all={users} actions={{
               Change: (user) => setDialog(<AskRights user={user} {...ends} />),
               Reset: (user) => confirm("Reset", `the password of ${user.name}`, "The password and all sessions are revoked, and you get a new invitation link.", "PATCH", urlOf(user), { reset: true }),
-              Remove: (user) => confirm("Remove", user.name, "The user's sessions and tokens are revoked, including tokens that pipelines use. Apps keep running.", "DELETE", urlOf(user)),
+              Remove: (user) => confirm("Remove", user.name, term("The user's sessions and tokens are revoked, including tokens that pipelines use. Apps keep running."), "DELETE", urlOf(user)),
             }} />
           )}
         </>

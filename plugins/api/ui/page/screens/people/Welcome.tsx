@@ -15,7 +15,7 @@ async function choose(invitation: string, principal: string, fields: FormData): 
   await postOnce(WELCOME, { invitation, password });
   /* The link is used up. If this fails, the next screen asks for the password. */
   await postOnce(SESSION, { principal, secret: password }).catch(() => undefined);
-  location.replace(inRoot("/ui/apps"));
+  location.replace(inRoot("/ui/"));
 }
 
 export function Welcome({ invitation }: { invitation: string }) {
@@ -48,7 +48,7 @@ export function Welcome({ invitation }: { invitation: string }) {
       )}
       <p className="problem" role="alert">{problem && sentence(problem)}</p>
       <div className="buttons">
-        {name === "" ? <a className="button" href={inRoot("/ui/apps")}>Sign in</a> : <button type="submit" className="first" disabled={isBusy}>Save and sign in</button>}
+        {name === "" ? <a className="button" href={inRoot("/ui/")}>Sign in</a> : <button type="submit" className="first" disabled={isBusy}>Save and sign in</button>}
       </div>
     </form>
   );

@@ -6,6 +6,7 @@ import { CERTIFICATES, useAnswer } from "../../data/store";
 import type { Account, CertificateList, Me, Rights } from "../../data/types";
 import { ChangeDialog, Dialog } from "../../parts/dialog";
 import { Choice } from "../edit/fields";
+import { term } from "../../text/compose";
 
 const MEANINGS: Record<Role, string> = {
   viewer: "can view apps, jobs, history and logs",
@@ -45,8 +46,8 @@ export function AskRights({ maker, user, onMade, onClose }: Props) {
   return (
     <ChangeDialog title={user ? `Change ${name}` : maker ? "Create a token" : "Add a user"} verb="Save" run={() => run().then(onMade)} done={`${name} is saved.`} onClose={onClose}>
       {!user && field("name", "Name", maker ? "ci" : "ann", true)}
-      <Choice label="Role" value={role} choices={roles.map((one) => [one, `${one}: ${MEANINGS[one]}`])} onChange={setRole} />
-      {role !== "admin" && field("apps", "Groups, or / for all", "/shop, /blog", true)}
+      <Choice label="Role" value={role} choices={roles.map((one) => [one, `${one}: ${term(MEANINGS[one])}`])} onChange={setRole} />
+      {role !== "admin" && field("apps", term("Groups, or / for all"), "/shop, /blog", true)}
       {deploys && field("hosts", "Allowed domains", "*.shop.example.org")}
       {deploys && field("ports", "Allowed public ports", "8000-8099")}
       {maker && <Choice label="Expires in" value={days} choices={["7", "30", "90", "365"].map((n) => [n, `${n} days`])} onChange={setDays} />}

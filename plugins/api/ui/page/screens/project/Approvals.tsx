@@ -5,26 +5,26 @@ import { APPROVALS, useAnswer } from "../../data/store";
 import type { Approval, ApprovalList } from "../../data/types";
 import { Age, Card } from "../../parts/basics";
 import { ChangeDialog, Dialog, Input, useDialog } from "../../parts/dialog";
-import { useNameIn } from "../../parts/names";
+import { titleOf } from "../../text/compose";
 import { sentence } from "../../text/format";
+import { nameIn } from "../../text/projects";
 
 /* The service is typed, because its first deployment may be the one that was refused. */
 function AskApproval({ id, onClose }: { id: string; onClose: () => void }) {
-  const nameOfService = useNameIn(id);
   const [service, setService] = useState("");
   const [setting, setSetting] = useState("");
   const [answer, setAnswer] = useState<Approval | Error>();
   if (answer !== undefined && !(answer instanceof Error)) {
     return (
-      <ChangeDialog title={`Approve ${answer.setting} for ${nameOfService(answer.app)}?`} verb="Approve" isGrave run={() => approve(answer)} done="The setting is approved." onClose={onClose}>
-        <p>All deployers of {answer.app} can then run any code with this setting.</p>
+      <ChangeDialog title={`Approve ${answer.setting} for ${nameIn(id, answer.app)}?`} verb="Approve" isGrave run={() => approve(answer)} done="The setting is approved." onClose={onClose}>
+        <p>All deployers of {titleOf(answer.app)} can then run any code with this setting.</p>
         <p className="problem">They get {answer.gives}.</p>
       </ChangeDialog>
     );
   }
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    tryApproval(`${id}/${service.trim()}`, setting.trim()).then(setAnswer, setAnswer);
+    tryApproval(`${id}/${service.trim().toLowerCase().replace(/[_.]/g, "-")}`, setting.trim()).then(setAnswer, setAnswer);
   };
   return (
     <Dialog title="Approve a setting" onClose={onClose}>
@@ -39,14 +39,13 @@ function AskApproval({ id, onClose }: { id: string; onClose: () => void }) {
 }
 
 export function Approvals({ id }: { id: string }) {
-  const nameOfService = useNameIn(id);
   const approvals = useAnswer<ApprovalList>(`${APPROVALS}?app=${encodeURIComponent(id)}`).data?.approvals;
   const isAdmin = useRole("admin");
   const { dialog, open, close } = useDialog();
   if (approvals === undefined || (approvals.length === 0 && !isAdmin)) return null;
   const withdraw = (one: Approval) => open(
     <ChangeDialog title={`Withdraw ${one.setting}?`} verb="Withdraw" isGrave run={() => withdrawApproval(one)} done="The approval is withdrawn." onClose={close}>
-      <p>{one.app} keeps running. Its deployers can no longer deploy it with this setting.</p>
+      <p>{nameIn(id, one.app)} keeps running. Its deployers can no longer deploy it with this setting.</p>
     </ChangeDialog>,
   );
   return (
@@ -56,7 +55,7 @@ export function Approvals({ id }: { id: string }) {
         {approvals.map((one) => (
           <li key={`${one.app} ${one.setting}`}>
             <div className="grow">
-              <span className="name">{nameOfService(one.app)}</span> <code>{one.setting}</code>
+              <span className="name">{nameIn(id, one.app)}</span> <code>{one.setting}</code>
               <div className="why">Its deployers get {one.gives}. Approved <Age at={one.time} suffix=" ago" />{one.by && ` by ${one.by}`}.</div>
             </div>
             {isAdmin && <button type="button" className="quiet" aria-label={`Withdraw ${one.setting}`} onClick={() => withdraw(one)}>Withdraw</button>}

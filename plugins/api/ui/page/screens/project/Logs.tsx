@@ -6,13 +6,13 @@ import { useAnswer, useAnswers } from "../../data/store";
 import type { SomeTask } from "../../data/partial";
 import type { JobPage, TaskList } from "../../data/types";
 import { Empty, Loading } from "../../parts/basics";
-import { useNameIn } from "../../parts/names";
 import { Output } from "../../parts/output";
 import { hasEnded } from "../../parts/tasks";
 import { Shell } from "../../parts/terminal";
 import { go, toProject, usePlace } from "../../router";
+import { pathOfJob } from "../../text/compose";
 import { count, nameOf, shortTask } from "../../text/format";
-import { pathOfJob } from "../../text/projects";
+import { nameIn } from "../../text/projects";
 
 /* Each task costs two requests for every look at its output. */
 const MOST_TOGETHER = 20;
@@ -35,7 +35,6 @@ function speakersOfJob({ activeRuns, lastRun }: JobPage): Speaker[] {
 }
 
 export function Logs({ id, apps, jobs }: { id: string; apps: string[]; jobs: string[] }) {
-  const nameOfService = useNameIn(id);
   const chosen = usePlace().query.get("of") ?? "";
   const isChosen = (path: string) => chosen === "" || path === chosen;
   const paths = [...new Set([...apps, ...jobs.map(pathOfJob)])];
@@ -50,7 +49,7 @@ export function Logs({ id, apps, jobs }: { id: string; apps: string[]; jobs: str
   const choice = (
     <select className="chip" aria-label="Service" value={chosen} onChange={(e) => go(`${toProject(id, "logs")}&of=${encodeURIComponent(e.target.value)}`, true)}>
       <option value="">All services</option>
-      {paths.map((path) => <option key={path} value={path}>{nameOfService(path)}</option>)}
+      {paths.map((path) => <option key={path} value={path}>{nameIn(id, path)}</option>)}
     </select>
   );
   if (answers.length > 0 && answers.every((answer) => !answer.data && !answer.error)) return <Loading />;
@@ -70,5 +69,7 @@ export function ServiceTerminal({ app }: { app: string }) {
   const running = data?.tasks.find((one) => one.state === "running")?.id;
   if (task === undefined && running !== undefined) setTask(running);
   if (task === undefined) return data ?? error ? <Empty title={`No instance of ${nameOf(app)} is running`}><p>{error?.message}</p></Empty> : <Loading />;
-  return <Shell task={task} isTall tabs={<span className="name">Terminal in {shortTask(task)}</span>} />;
+  const isGone = data?.tasks.some((one) => one.id === task && one.state === "running") === false;
+  const next = running === undefined ? <span className="muted">No instance is running.</span> : <button type="button" className="quiet" onClick={() => setTask(running)}>Connect to {shortTask(running)}</button>;
+  return <Shell key={task} task={task} isTall tabs={<span className="name">Terminal in {shortTask(task)}</span>} instead={isGone ? next : undefined} />;
 }

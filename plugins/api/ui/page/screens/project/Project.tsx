@@ -17,11 +17,13 @@ import { Named, ShownProject } from "../../parts/names";
 import { VolumeTable } from "../../parts/volumes";
 import { useIsOneColumn } from "../../parts/window";
 import { go, Link, toProject, usePlace } from "../../router";
+import { pathOfJob, speaksCompose } from "../../text/compose";
 import { isWithin } from "../../text/deletion";
 import { sentence } from "../../text/format";
 import { sortedBy } from "../../text/order";
-import { conditionOf, isService, pathOfJob } from "../../text/projects";
+import { conditionOf, isService } from "../../text/projects";
 import { AlertsCard } from "../alerts/Alerts";
+import { LastFailure } from "../app/Failures";
 import { GroupActions } from "../apps/GroupActions";
 import { BackupsCard } from "../backups/Backups";
 import { Approvals } from "./Approvals";
@@ -38,6 +40,7 @@ import { Variables } from "./Variables";
 const TABS = [["", "Overview"], ["logs", "Logs"], ["variables", "Variables"], ["settings", "Settings"], ["history", "History"]];
 /* Each service costs a request, and a group can have thousands. */
 const MOST_SERVICES = 50;
+const MOST_FAILURES = 3;
 
 const toList = (id: string) => `/apps?group=${encodeURIComponent(id)}`;
 
@@ -46,10 +49,10 @@ function Data({ id }: { id: string }) {
   return <>{volumes.length > 0 && <VolumeTable volumes={volumes} group={id} />}<BackupsCard id={id} volumes={volumes} /></>;
 }
 
-function Buttons({ project: { id, state, apps }, onOrder }: { project: ProjectPage; onOrder: (order: Order) => void }) {
+function Buttons({ project: { state, apps }, onOrder, onAdd }: { project: ProjectPage; onOrder: (order: Order) => void; onAdd: () => void }) {
   const more = [
     ...(state === "running" ? [{ text: "Restart", act: () => onOrder({ action: "restart" }) }] : []),
-    { text: "Add a service", act: () => go(`/create?id=${encodeURIComponent(`${id}/`)}`) },
+    { text: "Add a service", act: onAdd },
     { text: "Delete the project", isGrave: true, act: () => onOrder({ action: "delete" }) },
   ];
   return (
@@ -74,6 +77,7 @@ function Notices({ project: { state, why, problem, release, apps } }: { project:
           <Reason release={release} />
           <Ahead release={release} />
           <Unready release={release} />
+          {release.unready?.filter((app) => app.startsWith("/")).slice(0, MOST_FAILURES).map((app) => <LastFailure key={app} id={app} />)}
         </Notice>
       )}
       <Edits apps={apps} />
@@ -107,6 +111,7 @@ export function Project({ id }: { id: string }) {
   const services = allServices.slice(0, MOST_SERVICES);
   const [tone, word] = conditionOf(project?.state, apps);
   const onOrder = project && mayChange ? (order: Order) => open(<OrderDialog id={id} order={order} onClose={close} />) : undefined;
+  const add = () => (speaksCompose() ? open(<HowToDeploy project={id} addsService onClose={close} />) : go(`/create?id=${encodeURIComponent(`${id}/`)}`));
   const common = { id, project, mayChange };
   const releases = project ? <Releases project={project} onOrder={onOrder} /> : (
     <Card title="Releases">
@@ -145,7 +150,7 @@ export function Project({ id }: { id: string }) {
         <span className="grow" />
         <div className="actions">
           {mayChange ? <button type="button" onClick={() => open(<HowToDeploy project={id} onClose={close} />)}>Deploy</button> : <span className="muted">You do not have permission to change this project.</span>}
-          {project && onOrder && project.state !== "removing" && <Buttons project={project} onOrder={onOrder} />}
+          {project && onOrder && project.state !== "removing" && <Buttons project={project} onOrder={onOrder} onAdd={add} />}
           {project === undefined && mayChange && <GroupActions group={id} apps={apps} />}
         </div>
       </div>

@@ -7,8 +7,9 @@ import type { AppRow, ProjectList } from "../../data/types";
 import { Age, Empty, Loading, Notice, Status } from "../../parts/basics";
 import { FailingCertificates, useAppsWithCertificates } from "../../parts/certificates";
 import { useDialog } from "../../parts/dialog";
-import { HowToDeploy } from "../../parts/instructions";
+import { DeployCommands, HowToDeploy } from "../../parts/instructions";
 import { Attention, Outages } from "../../parts/outages";
+import { OutcomeMark } from "../../parts/releases";
 import { For } from "../../parts/role";
 import { Link, toProject } from "../../router";
 import type { Domain } from "../../text/domains";
@@ -17,7 +18,6 @@ import { sortedBy } from "../../text/order";
 import { conditionOf, isService, listedProjects, nameIn } from "../../text/projects";
 import { sumUpApps } from "../../text/sentences";
 import { Expiry } from "./Preview";
-import { OutcomeMark } from "./Releases";
 
 const FIRST_CARDS = 60;
 const NAMED = 8;
@@ -73,7 +73,13 @@ export function Projects() {
       </div>
       <Outages />
       <FailingCertificates />
-      {projects.length === 0 && <Empty title="No projects yet"><p>A project is a Compose file or a group of apps, with its jobs, secrets and volumes.</p></Empty>}
+      {projects.length === 0 && (
+        <Empty title="No projects yet">
+          <p>A project is a Compose file, with its services, jobs, secrets and volumes.</p>
+          <For least="deployer"><p>Deploy one from its directory:</p><DeployCommands /></For>
+          <p className="hint">Coming from Marathon? <Link to="/apps">Go to Apps</Link>.</p>
+        </Empty>
+      )}
       <div className="projects">
         {projects.slice(0, isLong ? undefined : FIRST_CARDS).map((project) => {
           const services = apps.filter((app) => app.id.startsWith(`${project.id}/`) && isService(app));

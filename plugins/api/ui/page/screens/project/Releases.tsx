@@ -3,25 +3,19 @@ import { type ReactNode, useState } from "react";
 import { typedName } from "../../data/session";
 import type { Order } from "../../data/projects";
 import type { ProjectPage, ProjectRelease } from "../../data/types";
-import { Breakable, Card, Fold, Status, type Tone } from "../../parts/basics";
+import { Breakable, Card, Fold } from "../../parts/basics";
 import { WithRuns } from "../../parts/jobs";
 import { Named } from "../../parts/names";
-import { FailureOf, useOutcome } from "../../parts/releases";
+import { FailureOf, OutcomeMark, useOutcome } from "../../parts/releases";
 import { useIsOneColumn } from "../../parts/window";
 import { exactMoment, moment, sentence } from "../../text/format";
 import { releaseText, shortCommit, shownSteps } from "../../text/projects";
-import { capital } from "../../text/sentences";
 import { StepList } from "./orders";
 import { secretTitle } from "../../text/secrets";
 
 const FIRST_SHOWN = 5;
 /* In one column, a long list would push the other cards far down. */
 const FIRST_IN_ONE_COLUMN = 2;
-const TONES: Record<string, Tone> = { running: "busy", succeeded: "good", failed: "bad", paused: "bad", interrupted: "bad" };
-
-export function OutcomeMark({ release: { outcome } }: { release: ProjectRelease }) {
-  return <Status tone={TONES[outcome] ?? "off"}>{outcome === "running" ? "Deploying" : capital(outcome)}</Status>;
-}
 
 /* The deployment has the whole reason and the last output, as long as its versions are kept. */
 export function Reason({ release: { deploymentId, reason } }: { release: ProjectRelease }) {

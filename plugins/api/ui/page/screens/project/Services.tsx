@@ -8,14 +8,14 @@ import { useDialog } from "../../parts/dialog";
 import { AppStatusMark, Instances } from "../../parts/instances";
 import { StateMark, WithRuns } from "../../parts/jobs";
 import { Menu } from "../../parts/menu";
-import { useNameIn } from "../../parts/names";
 import { go, Link, toApp, toJob, toProject } from "../../router";
+import { pathOfJob } from "../../text/compose";
 import { sentence, withoutOwnRegistry } from "../../text/format";
 import { verdictOf } from "../../text/jobs";
-import { pathOfJob } from "../../text/projects";
+import { nameIn } from "../../text/projects";
 import { withoutStep } from "../../text/sentences";
 import { bytesUsage, cpuUsage } from "../../text/usage";
-import { Scale } from "../app/actions";
+import { ChangeImage, Scale } from "../app/actions";
 import { Start } from "../jobs/actions";
 import { When } from "../jobs/Jobs";
 
@@ -27,7 +27,6 @@ interface Props {
 }
 
 export function Services({ id, project, mayChange, apps, onOrder }: Props & { apps: AppRow[]; onOrder?: (order: Order) => void }) {
-  const nameOfService = useNameIn(id);
   const { dialog, open, close } = useDialog();
   const hasShell = useRole("operator", id);
   const isStopped = (app: AppRow) => project?.apps.some((one) => one.id === app.id && one.stopped);
@@ -36,7 +35,7 @@ export function Services({ id, project, mayChange, apps, onOrder }: Props & { ap
     return [
       { text: "Logs", act: () => go(`${toProject(id, "logs")}&of=${encodeURIComponent(app.id)}`) },
       ...(hasShell && app.running > 0 ? [{ text: "Terminal", act: () => go(`${toProject(id, "terminal")}&of=${encodeURIComponent(app.id)}`) }] : []),
-      ...(mayChange ? [{ text: "Edit", act: () => go(`/edit${inUrl(app.id)}`) }, { text: "Scale", act: () => open(<Scale app={app} onClose={close} />) }] : []),
+      ...(mayChange ? [app.compose_name === undefined ? { text: "Edit", act: () => go(`/edit${inUrl(app.id)}`) } : { text: "Change image", act: () => open(<ChangeImage app={app} onClose={close} />) }, { text: "Scale", act: () => open(<Scale app={app} onClose={close} />) }] : []),
       ...(isStopped(app) ? ordered("Start", "start") : [...ordered("Restart", "restart"), ...ordered("Stop", "stop")]),
     ];
   };
@@ -45,14 +44,14 @@ export function Services({ id, project, mayChange, apps, onOrder }: Props & { ap
       <ul className="items columns">
         {apps.map((app) => (
           <li key={app.id}>
-            <div><Link className="name" to={toApp(app.id)}>{nameOfService(app.id)}</Link><div className="why cut" title={app.image ?? undefined}>{withoutOwnRegistry(app.image ?? "").replace(/@.*/, "")}</div></div>
+            <div><Link className="name" to={toApp(app.id)}>{nameIn(id, app.id)}</Link><div className="why cut" title={app.image ?? undefined}>{withoutOwnRegistry(app.image ?? "").replace(/@.*/, "")}</div></div>
             <div>
               {app.status === "suspended" && isStopped(app) ? <Status tone="off">Stopped</Status> : <AppStatusMark app={app} />}
               {app.running > 0 && <div className="why">Memory {bytesUsage(app.mem_used, app.mem_limit)} · CPU {cpuUsage(app.cpus_used, app.cpus_limit)}</div>}
               {app.why && <div className="why"><WithRuns text={sentence(withoutStep(app))} /></div>}
             </div>
             <div><Instances app={app} /></div>
-            <Menu label={`Actions for ${nameOfService(app.id)}`} items={itemsOf(app)}>Actions</Menu>
+            <Menu label={`Actions for ${nameIn(id, app.id)}`} items={itemsOf(app)}>Actions</Menu>
           </li>
         ))}
       </ul>
@@ -62,18 +61,17 @@ export function Services({ id, project, mayChange, apps, onOrder }: Props & { ap
 }
 
 export function ProjectJobs({ id, project, mayChange, jobs }: Props & { jobs: BriefJob[] }) {
-  const nameOfService = useNameIn(id);
   const { dialog, open, close } = useDialog();
   return jobs.length === 0 ? null : (
     <Card title="Jobs">
       <ul className="items columns">
         {jobs.map((job) => {
           const { state, why } = verdictOf(job);
-          const name = nameOfService(pathOfJob(job.id));
+          const name = nameIn(id, pathOfJob(job.id));
           return (
             <li key={job.id}>
               <div><Link className="name" to={toJob(job.id)}>{name}</Link><div className="why"><When job={job} /></div></div>
-              <div><StateMark state={state}>{!job.activeRun && <> <Age at={job.lastRun?.finishedAt} suffix=" ago" /></>}</StateMark><div className="why">{why}</div></div>
+              <div><StateMark state={state}>{!job.activeRun && <> <Age at={job.lastRun?.finishedAt} suffix=" ago" /></>}</StateMark><div className="why"><WithRuns text={why} /></div></div>
               <div className="why">{project?.jobs?.some((one) => one.id === job.id && one.paused) ? "paused" : job.nextAt && <>next in <Age at={job.nextAt} isAhead /></>}</div>
               {mayChange && <button type="button" aria-label={`Run ${name}`} onClick={() => open(<Start job={{ id: job.id, activeRuns: job.activeRun ? [job.activeRun] : [] }} onClose={close} />)}>Run</button>}
             </li>

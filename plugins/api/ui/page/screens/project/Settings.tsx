@@ -6,10 +6,10 @@ import type { AppPage, AppRow, Definition, SecretList } from "../../data/types";
 import { ApplyNote } from "../../parts/applied";
 import { Age, Card } from "../../parts/basics";
 import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
-import { useNameIn } from "../../parts/names";
 import { ShowValues } from "../../parts/values";
 import { isWithin } from "../../text/deletion";
 import { nameOf } from "../../text/format";
+import { nameIn } from "../../text/projects";
 import { hasStoredVariable, isUsersOwn, storedVariableIn } from "../../text/secrets";
 import { HIDDEN } from "../../text/values";
 import { withVariableNames } from "../../text/variables";
@@ -60,7 +60,6 @@ function SetVariable({ app, fixedName, old, isShown: wasShown, onClose }: Variab
 }
 
 export function Environment({ id, apps }: { id: string; apps: AppRow[] }) {
-  const nameOfService = useNameIn(id);
   /* The containers of a pod have variables of their own, which only its editor shows. */
   const pages = useAnswers<AppPage>(apps.filter((app) => app.containers === undefined).map((app) => `/muster/apps${inUrl(app.id)}`)).flatMap(({ data }) => data ?? []);
   const [isShown, setShown] = useState(false);
@@ -71,13 +70,13 @@ export function Environment({ id, apps }: { id: string; apps: AppRow[] }) {
       <ul className="items">
         {pages.map((app) => (
           <li key={app.id}>
-            <span className="name grow">{nameOfService(app.id)}</span>
-            <button type="button" className="quiet" aria-label={`Add variable to ${nameOfService(app.id)}`} onClick={() => set(app.id, "", "")}>Add variable</button>
+            <span className="name grow">{nameIn(id, app.id)}</span>
+            <button type="button" className="quiet" aria-label={`Add variable to ${nameIn(id, app.id)}`} onClick={() => set(app.id, "", "")}>Add variable</button>
             <ul className="saved">
               {Object.entries(variablesOf(app.definition)).filter(([name, value]) => typeof value === "string" || storedVariableIn(name) === undefined).map(([name, value]) => (
                 <li key={name}>
                   <code className="grow">{name}<span className="muted">{valueText(value, isShown)}</span></code>
-                  {typeof value === "string" && !hasStoredVariable(value) && <button type="button" className="quiet" aria-label={`Change ${name} of ${nameOfService(app.id)}`} onClick={() => set(app.id, name, value)}>Change</button>}
+                  {typeof value === "string" && !hasStoredVariable(value) && <button type="button" className="quiet" aria-label={`Change ${name} of ${nameIn(id, app.id)}`} onClick={() => set(app.id, name, value)}>Change</button>}
                 </li>
               ))}
             </ul>

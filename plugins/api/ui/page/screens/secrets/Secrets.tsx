@@ -7,6 +7,7 @@ import { Age, Breakable, Empty, Loading, Notice, Status } from "../../parts/basi
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { UserLinks } from "../../parts/names";
 import { For } from "../../parts/role";
+import { speaksCompose, term } from "../../text/compose";
 import { count } from "../../text/format";
 import { isUsersOwn } from "../../text/secrets";
 import { RemoveVariable, SetVariable } from "../project/Variables";
@@ -29,7 +30,7 @@ export function Users({ secret }: { secret: Secret }) {
   const [users, { outdated }] = [usersOf(secret), secret];
   return (
     <>
-      {users.length === 0 ? <span className="muted">No app or job uses it</span> : <UserLinks ids={users} />}
+      {users.length === 0 ? <span className="muted">{term("No app or job uses it")}</span> : <UserLinks ids={users} />}
       {outdated.length > 0 && <div className="why"><Status tone="busy">Using an older value:</Status> <UserLinks ids={outdated} /></div>}
     </>
   );
@@ -42,7 +43,7 @@ function Delete({ secret, onClose }: { secret: Secret; onClose: () => void }) {
     <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={users.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
       {users.length > 0 ? <p>It cannot be deleted, because it is used by <UserLinks ids={users} />. Remove it from {users.length === 1 ? "there" : "all of them"} first.</p> : (
         <>
-          <p>This removes its older values too, so they will be missing if you roll an app back to a version that used them. This cannot be undone.</p>
+          <p>{term("This removes its older values too, so they will be missing if you roll an app back to a version that used them. This cannot be undone.")}</p>
           <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
         </>
       )}
@@ -82,7 +83,7 @@ export function Secrets() {
         </Notice>
       )}
       {secrets.length === 0 ? (
-        <Empty title="No secrets yet"><p>A secret is a password or a key that the masters keep encrypted. An app references it in <code>secrets</code> or <code>files</code>, and receives it as an environment variable or a file.</p></Empty>
+        <Empty title="No secrets yet"><p>A secret is a password or a key that the masters keep encrypted. {term("An app")} references it in <code>secrets</code>{!speaksCompose() && <> or <code>files</code></>}, and receives it as an environment variable or a file.</p></Empty>
       ) : (
         <div className="card">
           <table className="secrets">
@@ -108,7 +109,7 @@ export function Secrets() {
           </table>
         </div>
       )}
-      {secrets.some((secret) => secret.outdated.length > 0) && <p className="hint">After a rollback, an app uses an older value. Set the latest value again to deploy it to that app.</p>}
+      {secrets.some((secret) => secret.outdated.length > 0) && <p className="hint">{term("After a rollback, an app uses an older value. Set the latest value again to deploy it to that app.")}</p>}
       {variable && <SetVariable project={variable.project} fixedName={variable.name} secrets={data.secrets} onClose={() => setSetting(null)} />}
       {setting !== null && !variable && <SetSecret fixedName={setting} secrets={secrets} onClose={() => setSetting(null)} />}
       {deleting?.variable && <RemoveVariable variable={deleting.variable} onClose={() => setDeleting(null)} />}

@@ -6,6 +6,7 @@ import type { Secret, SecretChange } from "../../data/types";
 import { SecretApplyNote } from "../../parts/applied";
 import { ChangeDialog, Dialog } from "../../parts/dialog";
 import { Named } from "../../parts/names";
+import { term, titleOf } from "../../text/compose";
 import { count, sentence, size } from "../../text/format";
 import { NAME_RULE, secretName, trimmedValue, VALUE_MAX_BYTES } from "../../text/secrets";
 
@@ -96,9 +97,9 @@ export function SetSecret({ fixedName, prefix, secrets, onClose }: Props) {
   return (
     <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Deploy"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being deployed" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
       <p>{!changed ? "The secret already has this value." : stored ? `The new value (${what}) replaces the stored one.` : `The value is ${what}.`}</p>
-      <p>{rolls ? `The value is deployed to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
+      <p>{rolls ? `The value is deployed to ${count(apps.length, term("app"))}, whose instances are replaced:` : term("No app is restarted.")}</p>
       {rolls && <ul className="affected" tabIndex={0}>{apps.map((id) => <li key={id}><Named text={id} /></li>)}</ul>}
-      {changed && jobs.length > 0 && <p>The next runs of {jobs.length === 1 ? `the job ${jobs[0]}` : count(jobs.length, "job")} get the new value.</p>}
+      {changed && jobs.length > 0 && <p>The next runs of {jobs.length === 1 ? `the job ${titleOf(jobs[0])}` : count(jobs.length, "job")} get the new value.</p>}
       {changed && <SecretApplyNote name={name} />}
     </ChangeDialog>
   );
