@@ -77,7 +77,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     for (const text of ["web is ready", "3 orders today", "a late line"]) await log.getByText(text).waitFor();
     assert.match(await log.innerText(), /is ready\n.*is ready\n.*\d\d:\d\d:\d\d report\.\w+ +3 orders today\n.*\d\d:\d\d:\d\d db\.\w+ +a late line/);
     await checkAccess(page, "logs");
-    await page.getByLabel("Service").selectOption("web");
+    await page.getByLabel("Service", { exact: true }).selectOption("web");
     await log.getByText("a late line").waitFor({ state: "detached" });
     await log.getByText("web is ready").waitFor();
   }],
@@ -131,7 +131,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
 
   ["an admin approves a setting, and withdraws it", async ({ cluster, page }) => {
     await button(page, "Approve a setting").click();
-    await page.getByLabel("Service").fill("web");
+    await page.getByLabel("Service", { exact: true }).fill("web");
     await page.getByLabel("Setting, as").fill("cap_add=NET_ADMIN");
     await button(page, "Continue").click();
     await confirm(page, "Approve");

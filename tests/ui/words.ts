@@ -52,7 +52,7 @@ volumes:
 `;
 
 const MARATHON = /\b(apps?|tasks?|groups?|suspend\w*|sandbox|holder|version \d+(?!\.))\b/i;
-const GENERATED = /MUSTER_|admin-ui|mail-worker|daily-report|blog_\w|\/blog\/|blog\/volumes|^volumes$|(of|Type|Start) volumes\b|expose\[|tcp-\d|\{"/m;
+const GENERATED = /MUSTER_|admin-ui|mail-worker|daily-report|blog_\w|\/blog\/|blog\/volumes|^volumes$|(of|Type|Start) volumes\b|expose\[|(tcp|domain)-\d|\{"/m;
 
 const button = (within: Page | Locator, name: string | RegExp) => within.getByRole("button", { name, exact: true });
 const card = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
@@ -176,10 +176,10 @@ export const wordTests: [string, (w: { cluster: Shop; page: Page }) => Promise<v
     await confirm(page, "Add");
     await until("the domain is served", async () => (await cluster.visit(80, "blog.example.org")) === "hello");
     await settled(cluster);
-    const tasks = async () => ((await cluster.ask("GET", "/muster/tasks?app=/blog/admin-ui")) as TaskList).tasks.filter(({ state }) => state === "running").map(({ id }) => id);
-    const before = await tasks();
+    const release = async () => ((await cluster.ask("GET", "/muster/projects/blog")) as ProjectPage).release?.number;
+    const before = await release();
     await compose(cluster, "blog", "up", "--wait", "admin_ui");
-    assert.deepEqual(await tasks(), before);
+    assert.equal(await release(), before, "the deploy has changed nothing");
     assert.equal(await cluster.visit(80, "blog.example.org"), "hello");
     await add();
     await button(dialog(page), "Add").click();
@@ -238,7 +238,7 @@ export const wordTests: [string, (w: { cluster: Shop; page: Page }) => Promise<v
       await visit(page, path);
       await reader.read(path);
     }
-    await page.getByRole("heading", { name: "blog Partly running" }).waitFor();
+    await page.getByRole("heading", { name: /^blog / }).waitFor();
     await page.getByRole("searchbox").fill("blog");
     await until("the search finds the services", async () => (await page.locator("table.apps a.name").allInnerTexts()).join() === "admin_ui,mail_worker");
     assert.deepEqual([...reader.faults], []);

@@ -175,20 +175,15 @@ static int port_in_next(const struct manual_domain *d, int present_port)
     return -1;
 }
 
-/* The web UI adds a port "tcp-NUMBER" for a domain if the file does not declare it. Each
- * port of the file has an entry with `as`. Returns NULL for all other ports. */
+/* The web UI adds a port "domain-NUMBER" for a domain if the file does not declare it.
+ * Returns NULL for all other ports. */
 static const struct mu_app_port_mapping *added_port(const struct mu_app *app, int port)
 {
     if (port < 0 || (size_t)port >= app->mapping_count) {
         return NULL;
     }
-    for (size_t i = 0; i < app->exposed_count; i++) {
-        if (app->exposed[i].as != 0 && plug_exposed_port(app, &app->exposed[i]) == port) {
-            return NULL;
-        }
-    }
     const struct mu_app_port_mapping *m = &app->mappings[port];
-    mu_auto_free char *name = mu_xasprintf("tcp-%u", m->container_port);
+    mu_auto_free char *name = mu_xasprintf("domain-%u", m->container_port);
     return plug_same_text(m->name, name) ? m : NULL;
 }
 
@@ -197,9 +192,15 @@ static int keep_added_port(const struct manual_domain *d, int present_port)
 {
     const struct mu_app_port_mapping *was = added_port(d->change->present, present_port);
     if (was == NULL || plug_is_volume_owner(d->next) ||
-        (!d->next->is_private && d->next->network_mode != MU_APP_NET_BRIDGE) ||
-        plug_port_find(d->next, was->name) >= 0) {
+        (!d->next->is_private && d->next->network_mode != MU_APP_NET_BRIDGE)) {
         return -1;
+    }
+    /* The file may have declared the port since. */
+    for (size_t i = 0; i < d->next->mapping_count; i++) {
+        struct plug_port is = plug_port_at(d->next, i);
+        if (is.container_port == was->container_port && is.has_tcp) {
+            return (int)i;
+        }
     }
     struct mu_app_port_mapping *m = mu_app_add_mapping(d->next);
     m->container_port = was->container_port;
@@ -309,7 +310,9 @@ static void put_options(struct mu_app *app, size_t at, const char *json, int shi
 static void write_domain(const struct manual_domain *d, struct mu_exposed *e)
 {
     mu_auto_free char *protocol = mu_xstrdup(protocol_in_next(d));
-    mu_text_set(&e->port_name, d->entry->port_name);
+    mu_text_set(&e->port_name, d->entry->port_name != NULL
+                                   ? plug_port_at(d->next, (size_t)d->port).name
+                                   : NULL);
     e->port_index = e->port_name == NULL ? (uint32_t)d->port : 0;
     mu_text_set(&e->host, d->entry->host);
     mu_text_set(&e->path, d->entry->path);

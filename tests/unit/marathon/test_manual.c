@@ -28,9 +28,9 @@
             "bridge'}],'container':{'type':'DOCKER','docker':{'image':'x'},'"            \
             "portMappings':[" list "]}"
 #define OTHER "{'name':'api','containerPort':9,'hostPort':0}"
-#define WITH_80 MAPPED(OTHER ",{'name':'tcp-80','containerPort':80,'hostPort':0}")
-#define ON_80 "{'port':'tcp-80','host':'a.org'}"
-#define DECLARED_80 "{'port':'tcp-80','as':80}"
+#define WITH_80 MAPPED(OTHER ",{'name':'domain-80','containerPort':80,'hostPort':0}")
+#define ON_80 "{'port':'domain-80','host':'a.org'}"
+#define DECLARES_80 MAPPED("{'name':'web','containerPort':80,'hostPort':0}")
 #define DB WEB DISK("data")
 #define HOLDER "'labels':{'MUSTER_COMPOSE_HOLDER':'true'},'instances':0" DISK("data")
 #define SAVED(to) ",'backup':{'to':'" to "'}"
@@ -80,9 +80,8 @@ static const struct row {
     {"the port goes", WEB, WEB EXPOSE(A), API, API, NULL, "domain a.org"},
     {"a port that came with the domain stays", MAPPED(OTHER), WITH_80 EXPOSE(ON_80),
      MAPPED(OTHER), WITH_80 EXPOSE(ON_80), "domain a.org", NULL},
-    {"the file's port of that name goes", WITH_80 EXPOSE(DECLARED_80),
-     WITH_80 EXPOSE(DECLARED_80 "," ON_80), MAPPED(OTHER), MAPPED(OTHER), NULL,
-     "domain a.org"},
+    {"the file declares that port", MAPPED(OTHER), WITH_80 EXPOSE(ON_80), DECLARES_80,
+     DECLARES_80 EXPOSE(A), "domain a.org", NULL},
     {"the port becomes plain TCP", WEB, WEB EXPOSE(A),
      WEB EXPOSE(PLAIN(",'public':81,'protocol':'tcp'")),
      WEB EXPOSE(PLAIN(",'public':81,'protocol':'tcp'")), NULL, "domain a.org"},

@@ -54,7 +54,7 @@ export function withPort(app: Definition, number: number): { port: Port; contain
   const declared = portsOf(app).find(({ text }) => text === String(number));
   if (declared !== undefined) return { port: declared };
   const container = app.container as Definition & { portMappings?: unknown[] };
-  const [name, mappings] = [`tcp-${number}`, container.portMappings ?? []];
+  const [name, mappings] = [`domain-${number}`, container.portMappings ?? []];
   const isBridge = (app.networks as { mode: string }[])[0].mode === "container/bridge";
   return { port: { index: mappings.length, name, text: String(number) }, container: { ...container, portMappings: [...mappings, { name, containerPort: number, hostPort: isBridge ? 0 : undefined }] } };
 }

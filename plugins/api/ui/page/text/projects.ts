@@ -50,7 +50,7 @@ export function conditionOf(state: ProjectRow["state"] | undefined, apps: Marked
 function siteText(entry: unknown): unknown {
   if (!isObject(entry) || typeof entry.host !== "string") return entry;
   const { host, path = "", port, protocol, ...rest } = entry as Record<string, string>;
-  const options = Object.entries({ port: port && String(port).replace(/^tcp-/, ""), protocol: protocol === "http" ? undefined : protocol, ...rest }).filter(([, value]) => value !== undefined);
+  const options = Object.entries({ port: port && String(port).replace(/^(tcp|domain)-/, ""), protocol: protocol === "http" ? undefined : protocol, ...rest }).filter(([, value]) => value !== undefined);
   return host + path + (options.length === 0 ? "" : ` (${options.map(([key, value]) => `${key} ${inWords(value)}`).join(", ")})`);
 }
 
