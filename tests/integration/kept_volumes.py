@@ -78,7 +78,7 @@ def the_manual_brings_a_deleted_database_back():
         both = ("data", "wal")
         deploy(c, app("/db", "old", both), ["old", "old"])
         check([v["keptSeconds"] for v in c.get("/muster/apps/db")["volumes"]] == [3 * 86400] * 2, "the app says how long a deletion would keep its data")
-        check("A task uses" in muster(c, "volume", "delete", volumes(c, "used")[0]["id"], code=None), "a volume in use is not deleted")
+        check("is in use" in muster(c, "volume", "delete", volumes(c, "used")[0]["id"], code=None), "a volume in use is not deleted")
         status, headers, _ = c.ask("DELETE", "/v2/apps/db")
         check(status == 200 and "Warning" not in headers, "the deletion needs no warning", status, headers)
         kept = wait_kept(c, 2)
