@@ -277,8 +277,7 @@ static bool plan_volume(const struct bk_env *env,
         bk_remark(
             r->record,
             "only the dump '%s%s' is restored, and the database must load it. The rest "
-            "of "
-            "its volume %s",
+            "of its volume %s",
             shown, r->dump + len,
             has_files
                 ? "stays as it is, so the instance starts with its present data. If it "
