@@ -139,7 +139,8 @@ static int send_project_order(void *arg)
                       rt_clock_now_ms() - o->line.began_ms < OBSTACLE_PATIENCE_MS;
     if (status == CLI_DONE && is_patient &&
         json_is_true(json_object_get(o->reply.json, "busy"))) {
-        cli_status_line_show(&o->line, cli_text(o->reply.json, "message"));
+        cli_status_line_show(&o->line,
+                             "Waiting for another change of the project to finish.");
         return CLI_LOOK_AGAIN;
     }
     return status;
