@@ -69,9 +69,6 @@ static const struct {
      "Use '--user root', or 'muster compose run --cap-add NAME'."},
     {"compose ps", "orphans", 0,
      "Leave it out, because the list always includes orphans."},
-    {"compose rm", "volumes", 'v',
-     "Leave it out, and get new anonymous volumes with 'muster compose up -d -V "
-     "SERVICE'."},
     {"compose run", "env-from-file", 0,
      "Name the file in the service's 'env_file', or pass each variable with -e."},
     {"compose run", "publish", 'p', no_ports},

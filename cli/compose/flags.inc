@@ -141,6 +141,8 @@ VERB_FLAG(VERB_EXIT_CODE_FROM, "exit-code-from", 0, "SERVICE", CLI_TEXT,
           "Return the exit code of this service. Implies --abort-on-container-exit.")
 VERB_FLAG(VERB_STOP_FIRST, "stop", 's', NULL, CLI_NOTHING,
           "Stop the services first.")
+VERB_FLAG(VERB_ANONYMOUS, "volumes", 'v', NULL, CLI_NOTHING,
+          "Fail if a service has an anonymous volume, which 'up -V' would replace.")
 VERB_FLAG(VERB_NO_QUESTION, "force", 'f', NULL, CLI_NOTHING,
           "Accepted for compatibility. The command never asks.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,

@@ -22,6 +22,7 @@
 #include "cli/output/plain_text.h"
 #include "cli/projects/previews.h"
 #include "cli/projects/requests.h"
+#include "containers/compose_labels.h"
 #include "containers/images/pins.h"
 #include "system/clock.h"
 
@@ -475,13 +476,28 @@ static json_t *row_of_image(const json_t *instance,
                      json_object_get(built, "size"));
 }
 
+/* An image that was built or loaded on the host has no digest, but its deploy may have
+ * recorded its ID. */
+static int add_local_image_id(struct verb *v, const char *app_id, json_t *row)
+{
+    json_auto_t *app = NULL;
+    int status = cli_view_app(v->s, app_id, &app);
+    const json_t *labels = json_object_get(json_object_get(app, "definition"), "labels");
+    (void)json_object_set_new(row, "ID",
+                              json_string(cli_text(labels, PLUG_LABEL_IMAGE_ID)));
+    return status;
+}
+
 static void print_image_ids(struct cli_session *s, const json_t *rows)
 {
     size_t i;
     const json_t *row;
     json_array_foreach (rows, i, row) {
         const char *id = cli_text(row, "ID"), *colon = strchr(id, ':');
-        if (colon != NULL && cli_find(rows, "ID", id) == row) {
+        if (colon == NULL) {
+            cli_hint(s, "Warning: The ID of the image of %s is not known.",
+                     cli_text(row, "ContainerName"));
+        } else if (cli_find(rows, "ID", id) == row) {
             cli_say(s, "%s", colon + 1);
         }
     }
@@ -512,11 +528,15 @@ int verb_images(struct verb *v)
         app = app[0] != '\0' ? app
                              : mu_arena_printf(&v->texts.arena, "%s/%s", v->group,
                                                cli_text(instance, "Service"));
-        if (cli_text(instance, "Image")[0] != '\0') {
-            (void)json_array_append_new(
-                rows,
-                row_of_image(instance, &table, json_object_get(listing, "images"), app));
+        if (cli_text(instance, "Image")[0] == '\0') {
+            continue;
         }
+        json_t *row =
+            row_of_image(instance, &table, json_object_get(listing, "images"), app);
+        if (status == CLI_DONE && cli_text(row, "ID")[0] == '\0') {
+            status = add_local_image_id(v, app, row);
+        }
+        (void)json_array_append_new(rows, row);
     }
     cli_image_table_release(&table);
     if (status == CLI_DONE && verb_has(v, VERB_NAMES)) {

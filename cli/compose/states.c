@@ -8,12 +8,14 @@
 #include "cli/compose/removal.h"
 #include "cli/compose/selection.h"
 #include "cli/compose/unsent.h"
+#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/guards.h"
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
+#include "cli/volumes/ends.h"
 #include "kit/texts.h"
 
 /* A folder's name may be that of a group which has nothing to do with its file. */
@@ -275,8 +277,41 @@ int verb_stop(struct verb *v)
     return change_state(v, "stop");
 }
 
+/* Docker Compose would delete such a volume, and the service would start without its
+ * data. Only `up -V` does that here, because it can be undone. */
+static int check_no_anonymous_volume(struct verb *v)
+{
+    size_t i;
+    const json_t *row;
+    json_auto_t *project = NULL, *list = NULL;
+    struct verb_selection selection = {0};
+    int status = cli_project_get(v->s, v->group, false, &project);
+    status = status != CLI_DONE ? status : verb_select(v, project, "stop", &selection);
+    status = status != CLI_DONE ? status : cli_get(v->s, "/muster/volumes", &list);
+    json_array_foreach (json_object_get(list, "volumes"), i, row) {
+        const char *app = cli_text(row, "app");
+        if (status == CLI_DONE && cli_is(row, "kind", "anonymous") &&
+            cli_is_volume(row, app, cli_text(row, "path")) &&
+            plug_is_listed(&selection.paths, app)) {
+            const char *name = verb_service_name(v, app);
+            cli_error(
+                v->s,
+                "Nothing is changed, because '%s' has an anonymous volume. Leave -v "
+                "out, and get a new one with 'muster compose up -d -V %s'.",
+                name, name);
+            status = CLI_CONFLICT;
+        }
+    }
+    mu_strings_release(&selection.paths);
+    return status;
+}
+
 int verb_rm(struct verb *v)
 {
+    int status = verb_has(v, VERB_ANONYMOUS) ? check_no_anonymous_volume(v) : CLI_DONE;
+    if (status != CLI_DONE) {
+        return status;
+    }
     if (verb_has(v, VERB_STOP_FIRST)) {
         return verb_stop(v);
     }

@@ -296,8 +296,8 @@ const struct cli_command cli_area_compose[] = {
      .summary = "leave the stopped services without containers",
      .text = "Muster removes each container when it exits, so only --stop changes "
              "something. Volumes and logs stay.",
-     .options =
-         CLI_OPTIONS(VERB_STOP_FIRST, VERB_NO_QUESTION, STATE_OPTIONS, VERB_VERBOSE),
+     .options = CLI_OPTIONS(
+         VERB_STOP_FIRST, VERB_ANONYMOUS, VERB_NO_QUESTION, STATE_OPTIONS, VERB_VERBOSE),
      VERB},
     {.name = "compose diff",
      .arguments = "[SERVICE...]",

@@ -83,6 +83,7 @@ def built_images(p):
 def anonymous_volumes(p):
     if p.c:  # Docker Compose would remove the volume
         check(p.compose(*SMALL.split(), "rm", "-sfv") == 1 and "up -d -V" in p.said, "rm deletes no volume", p.said)
+        check(p.compose(*SMALL.split(), "rm", "-fv", "signalled") == 0, "-v is harmless for the other services", p.said)
 
 
 def dry_runs(p):
@@ -139,6 +140,9 @@ def measurements(p):
     wait(lambda: p.compose(*SMALL.split(), "stats", "--no-stream", "--format=json", "store") == 0 and re.match(r"[1-9]", json.loads(p.said)["MemUsage"]),
          "the memory is measured", 120, every=1)
     see(p, "images", f"{SMALL} images store", r"(probe) +latest")
+    p.command("docker", "image", "inspect", "--format={{.Id}}", "probe")
+    local = p.said.strip()
+    check(p.is_native or (p.compose(*SMALL.split(), "images", "-q", "store") == 0 and f"sha256:{p.said.strip()}" == local), "an image without a digest has its ID", p.said)
 
 
 def processes(p):
