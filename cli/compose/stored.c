@@ -6,7 +6,10 @@
 #include "cli/commands/secrets.h"
 #include "cli/compose/aliases.h"
 #include "cli/compose/import.h"
+#include "cli/compose/selection.h"
 #include "cli/compose/variables.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -259,7 +262,7 @@ static int list_variables(struct verb *v)
     return CLI_DONE;
 }
 
-int verb_variables(struct verb *v)
+static int run_variables_command(struct verb *v)
 {
     const char *const *words = v->s->args.words.v;
     size_t count = v->s->args.words.count;
@@ -290,6 +293,42 @@ int verb_variables(struct verb *v)
     cli_error(v->s, "Give 'ls', 'set NAME [FILE]', 'deploy [NAME...]', 'import FILE "
                     "[NAME...]' or 'rm NAME...'.");
     return CLI_USAGE;
+}
+
+/* A new object like `service_ids` of the session, from the deployed project. */
+static json_t *read_deployed_ids(struct verb *v)
+{
+    size_t i;
+    const json_t *row;
+    json_t *ids = json_object();
+    mu_auto_free char *encoded = cli_encode_app(v->group);
+    mu_auto_free char *path = mu_xasprintf("/muster/projects%s", encoded);
+    json_auto_t *project = cli_peek_json(v->s, path);
+    json_array_foreach (json_object_get(project, "apps"), i, row) {
+        if (json_object_get(row, "service") != NULL) {
+            (void)json_object_set(ids, cli_text(row, "service"),
+                                  json_object_get(row, "id"));
+        }
+    }
+    json_array_foreach (json_object_get(project, "jobs"), i, row) {
+        mu_auto_free char *job_path = verb_job_path(row);
+        if (json_object_get(row, "service") != NULL) {
+            (void)json_object_set_new(ids, cli_text(row, "service"),
+                                      json_string(job_path));
+        }
+    }
+    return ids;
+}
+
+int verb_variables(struct verb *v)
+{
+    /* Without a file, only the cluster knows that "admin-ui" is written "admin_ui". */
+    json_t *of_file = v->s->service_ids;
+    json_auto_t *deployed = of_file == NULL ? read_deployed_ids(v) : NULL;
+    v->s->service_ids = of_file != NULL ? of_file : deployed;
+    int status = run_variables_command(v);
+    v->s->service_ids = of_file;
+    return status;
 }
 
 /* ---- registry credentials ---- */

@@ -28,7 +28,7 @@ bool cli_run_is_active(const json_t *run);
 /* For a definition that was made from a command line: in a refusal, replace the paths of
  * members with the options that the user has typed. */
 void cli_job_name_options(struct cli_reply *r);
-/* Return the run's reason without "The task has failed on HOST: ", which would fill a
+/* Return the run's reason without "The run has failed on HOST: ", which would fill a
  * narrow column. Any other reason is returned as it is. */
 const char *cli_run_brief_reason(const json_t *run);
 

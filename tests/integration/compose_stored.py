@@ -185,14 +185,16 @@ def a_variable_is_deployed_without_a_checkout():
 
 def a_deploy_of_variables_runs_an_owed_migration():
     migrate = service(command=["sh", "-c", "test ${V} = right"], restart="no", **{"x-muster": {}})
-    web = service(environment={"A": "${V}"}, depends_on={"migrate": {"condition": "service_completed_successfully"}})
-    ci = Checkout("owed", "shop/owed", {"migrate": migrate, "web": web})
+    web = service(environment={"A": "${V}"}, depends_on={"db_migrate": {"condition": "service_completed_successfully"}})
+    ci = Checkout("owed", "shop/owed", {"db_migrate": migrate, "web": web, "admin_ui": service(environment={"A": "${V}"})})
     ci("variables", "set", "V", given="wrong")
     ci("up", "-d", status=1)
     ci("variables", "set", "V", "--deploy", given="still-wrong", status=1)
     check(not C.running("shop/owed/web"), "the service does not start without its migration")
     ci("variables", "set", "V", "--deploy", given="right")
     check(inside("shop/owed/web", "echo $A") == "right\n", "it starts after the migration has succeeded")
+    said = Checkout("owed-elsewhere", "unused", {})("-p", "shop/owed", "variables", has_file=False)
+    check("admin_ui, web; job db_migrate" in said, "the list has the names of the file without that file", said)
     ci("down", "--remove-project")
 
 

@@ -94,7 +94,7 @@ def mistakes_are_explained():
     has(muster("help", "local", code=2).stderr, "'muster local --help'")
     has(muster("job", "run", "--name=three", "exit 3", code=3).stderr, "of three has failed on 127.0.0.1: exited with status 3")
     check(runs("three")[0]["detail"] == "exited with status 3.", "a member says how the task has failed", runs("three"))
-    has(muster("job", "show", "three").stdout, "Last run          The task has failed")
+    has(muster("job", "show", "three").stdout, "Last run          The run has failed")
 
 
 def a_run_outlives_the_reader_of_its_output():

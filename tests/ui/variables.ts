@@ -13,7 +13,7 @@ services:
   web:
     image: busybox
     stop_grace_period: 0s
-    command: [sh, -c, 'echo \${WORD} $$(cat /run/secrets/key) >/tmp/index.html; exec httpd -f -p 80 -h /tmp']
+    command: [sh, -c, 'test \${WORD} != poison || exit 1; echo \${WORD} $$(cat /run/secrets/key) >/tmp/index.html; exec httpd -f -p 80 -h /tmp']
     secrets: [key]
     x-muster:
       release: {watchSeconds: 0}
@@ -74,5 +74,10 @@ export const variableTests: [string, (w: { cluster: Shop; page: Page }) => Promi
     await page.getByRole("navigation", { name: "Project" }).getByRole("link", { name: "Variables" }).click();
     await variables.getByRole("button", { name: "Deploy all" }).waitFor();
     assert.equal(await variables.getByText("Not deployed").count(), 2);
+
+    await enter("WORD", "poison");
+    await confirm("Store and deploy");
+    await page.getByText("has failed, and was rolled back.").waitFor();
+    await serves("poppy sesame");
   }],
 ];

@@ -359,7 +359,7 @@ char *jobs_run_failure(struct jobs_run *r, const char *more)
     size_t len = strlen(what);
     int shown = (int)(len > 0 && what[len - 1] == '.' ? len - 1 : len);
     if (r->rec.attempts <= 1) {
-        mu_auto_free char *lead = mu_xasprintf("The task has failed on %s: ", a->host);
+        mu_auto_free char *lead = mu_xasprintf("The run has failed on %s: ", a->host);
         r->rec.detail_at = (uint32_t)strlen(lead);
         return mu_xasprintf("%s%.*s.%s", lead, shown, what, more);
     }

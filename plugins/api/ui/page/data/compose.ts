@@ -14,6 +14,7 @@ function subjectOf(path: string): string | undefined {
   return new Map([["apps", `/${tail}`], ["projects", `/${tail}`], ["edit", "/"], ["jobs", pathOfJob(tail)], ["tasks", pathOfTask(tail)], ["frameworks", "/"]]).get(kind);
 }
 
+const parentOf = (id: string) => id.slice(0, id.lastIndexOf("/"));
 const isOfCompose = (app: AppRow) => app.compose_name !== undefined;
 
 /* The caller is drawn again when a name or the choice of words changes, and so are all screens below it.
@@ -38,5 +39,8 @@ export function useCompose(path: string): void {
   }, [names, earlier]);
   const subject = subjectOf(path);
   const isOnlyCompose = names.size > 0 && services.length === apps?.length;
-  learnCompose(names, subject === undefined ? isOnlyCompose : names.has(subject) || present.some(([id]) => id.slice(0, id.lastIndexOf("/")) === subject));
+  const isProject = (group: string) => present.some(([id]) => parentOf(id) === group);
+  /* A link may lead to a service that its project does not have. */
+  const isMissing = (id: string) => path.startsWith("/apps/") && isProject(parentOf(id)) && !apps?.some((app) => app.id === id);
+  learnCompose(names, subject === undefined ? isOnlyCompose : names.has(subject) || isProject(subject) || isMissing(subject));
 }

@@ -83,7 +83,7 @@ function dialogOf(question: Question, app: AppRow, onClose: () => void): ReactNo
     case "restart":
       return (
         <ChangeDialog title={`Restart ${name}?`} verb="Restart" run={(force) => restartApp(app, force)} done={`${name} is restarting.`} onClose={onClose}>
-          <p>New instances replace the old ones gradually, following the app&apos;s upgrade strategy.</p>
+          <p>{term("New instances replace the old ones. An app with a writable volume stops first.")}</p>
         </ChangeDialog>
       );
     case "suspend":

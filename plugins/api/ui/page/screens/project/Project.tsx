@@ -159,7 +159,7 @@ export function Project({ id }: { id: string }) {
       </nav>
       {project?.maintenance && <MaintenanceNotice id={project.id} maintenance={project.maintenance} />}
       {project?.preview && tab === "" && <PreviewNotice preview={project.preview} />}
-      {project && (tab === "" || tab === "settings") && <Notices project={project} />}
+      {project && ["", "variables", "settings"].includes(tab) && <Notices project={project} />}
       {allServices.length > services.length && <Notice tone="off" title={`Showing the first ${MOST_SERVICES} services.`} action={<Link className="button" to={toList(id)}>Show all {allServices.length}</Link>} />}
       {screens.get(tab)}
       {dialog}

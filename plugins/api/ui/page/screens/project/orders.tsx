@@ -15,7 +15,7 @@ import { differencesOf, isVisible, stepLine } from "../../text/projects";
 const WORDS: Record<Order["action"], [verb: string, done: string, effect: string]> = {
   stop: ["Stop", "stopped", "Data is kept. Starting again restores the same number of instances."],
   start: ["Start", "started", "Services start with their existing data and their previous number of instances."],
-  restart: ["Restart", "restarted", "New instances replace the running ones gradually."],
+  restart: ["Restart", "restarted", "New instances replace the running ones. A service with a writable volume stops first."],
   rollback: ["Roll back", "rolled back", "Services and jobs return to their definitions from that release. Data in volumes is not rolled back."],
   variables: ["Deploy", "deployed", "Only stored variables change. Running services that use a new value are replaced, and jobs get it at their next run. You can roll this release back."],
   delete: ["Delete", "deleted", "This removes the project with its own volumes. To keep everything, stop it instead."],
