@@ -1,5 +1,5 @@
 /* Runs a real `muster local` on free ports, and stops it when the tests end. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -98,6 +98,9 @@ export class Cluster {
     await this.ask("DELETE", "/v2/groups/?force=true").catch(() => undefined);
     await until("all tasks have ended", async () => ((await this.ask("GET", "/muster/tasks")) as { tasks: unknown[] }).tasks.length === 0);
     await this.kill();
+    /* The agent unmounts the file system for secrets only a moment after its last task has ended. */
+    const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n").map((line) => line.split(" ")[1] ?? "");
+    for (const path of mounts.filter((one) => one.startsWith(`${this.dir}/`)).reverse()) execFileSync("umount", ["--lazy", path]);
     rmSync(this.dir, { recursive: true, force: true });
   }
 }
