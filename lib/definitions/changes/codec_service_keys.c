@@ -192,7 +192,11 @@ static json_t *service_view_create(struct mrt_service service)
     if (service.task != NULL) {
         list_own_mounts(service.task, own);
     }
+    /* Most labels are generated, so their changes are named last. */
+    json_auto_t *labels = json_incref(json_object_get(whole, "labels"));
+    json_object_del(whole, "labels");
     json_object_update(view, whole);
+    json_object_set(view, "labels", labels);
     return view;
 }
 
