@@ -136,20 +136,6 @@ static int take_common_flags(struct verb *v, const struct verb_row *row)
     return CLI_DONE;
 }
 
-static void warn_of_unused_timeout(struct verb *v)
-{
-    const char *name;
-    const json_t *service;
-    json_auto_t *services = verb_chosen_services(v, false);
-    json_object_foreach (services, name, service) {
-        if (json_object_get(service, "pre_stop") != NULL) {
-            cli_hint(v->s,
-                     "Warning: %s keeps its stop_grace_period, because it has pre_stop.",
-                     name);
-        }
-    }
-}
-
 static int prepare_and_run(struct verb *v, const struct verb_row *row)
 {
     struct cli_session *s = v->s;
@@ -195,7 +181,7 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         status = verb_service_id(v, v->wishes.services[i], &unused);
     }
     if (status == CLI_DONE && verb_has(v, VERB_GRACE)) {
-        warn_of_unused_timeout(v);
+        verb_warn_of_unused_timeout(v);
     }
     s->project = v->group;
     s->service_ids = json_object_get(v->outline, "ids");

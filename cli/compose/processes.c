@@ -238,6 +238,7 @@ int verb_kill(struct verb *v)
      */
     if (strcmp(signal, "KILL") == 0) {
         MU_VEC_PUSH(&v->s->args.values, ((struct cli_option_value){VERB_GRACE, "0"}));
+        verb_warn_of_unused_timeout(v);
     } else {
         cli_hint(v->s, "Note: The services stop as with 'stop', by their stop_signal and "
                        "within their stop_grace_period.");

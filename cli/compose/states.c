@@ -33,6 +33,20 @@ int verb_check_project_is_meant(struct verb *v, const json_t *project)
     return CLI_CONFLICT;
 }
 
+void verb_warn_of_unused_timeout(struct verb *v)
+{
+    const char *name;
+    const json_t *service;
+    json_auto_t *services = verb_chosen_services(v, false);
+    json_object_foreach (services, name, service) {
+        if (json_object_get(service, "pre_stop") != NULL) {
+            cli_hint(v->s,
+                     "Warning: %s keeps its stop_grace_period, because it has pre_stop.",
+                     name);
+        }
+    }
+}
+
 static int report_no_work(struct verb *v, const char *action)
 {
     bool starts = strcmp(action, "start") == 0;
