@@ -19,7 +19,6 @@ import shutil
 import statistics
 import subprocess
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 
 import cluster
 from compose_builds import MUSTER, PEER, command
@@ -43,19 +42,17 @@ class Round:
         done = subprocess.run([*self.tool, *line.split()], cwd=self.project.folder, **{"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, **streams},
                               stderr=subprocess.PIPE, timeout=900, check=False)
         cluster.check(done.returncode == 0, f"'{line}' succeeds", done.stderr[-500:])
-        return stamp("the command has ended"), done.stdout
+        return done.stdout
 
     def time(self, row, line, serves=False, **streams):
         """Return the command's output."""
         begun = stamp(f"{line} begins in {self.project.folder.name}")
-        with ThreadPoolExecutor(1) as pool:
-            done = pool.submit(self.call, line, **streams)
-            for port, expected in self.project.pages().items() if serves else ():
-                cluster.wait(lambda: page(port) == expected or (done.done() and done.exception()), f"port {port} gives {expected!r}", 300, every=0.02)
-            answered = stamp("all ports give their results")
-        ended, output = done.result()
+        output = self.call(line, **streams)
+        # A connection to a starting container can lose its first packet, and TCP repeats that only after a second. So each try is short.
+        for port, expected in self.project.pages().items() if serves else ():
+            cluster.wait(lambda: page(port, timeout=0.05) == expected, f"port {port} gives {expected!r}", 300, every=0.01)
         if ONLY.search(row):
-            self.times[row] = max(answered, ended) - begun
+            self.times[row] = stamp("the command has ended, and all ports respond") - begun
         return output
 
     def time_stop(self, row, line):
@@ -103,7 +100,7 @@ def time_transfers(r, inputs):
 
     if ONLY.search(row := f"cp of {SMALL_FILES:,} small files into a volume"):
         r.time(row, f"cp {inputs}/small {STORE}:/data/")
-        cluster.check(len(r.call(f"exec -T {STORE} find /data/small -type f")[1].split()) == SMALL_FILES, "all files have arrived")
+        cluster.check(len(r.call(f"exec -T {STORE} find /data/small -type f").split()) == SMALL_FILES, "all files have arrived")
     if ONLY.search(row := f"cp of {LARGE_MB} MB"):
         r.time(f"{row}, in", f"cp {large} {STORE}:/data/copied")
         r.time(f"{row}, out", f"cp {STORE}:/data/copied {back}")
